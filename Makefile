@@ -49,9 +49,13 @@ $(VENV)/.installed: $(VENV)/.locked pyproject.toml
 run: setup  ## start everything on this machine, send a first event and show its receipt closing
 	$(BIN)/relay up --dev --demo
 
+# Browsers take every core that they find, and would starve the tests of timeouts and shares beside them.
+BROWSER_TESTS := tests/console/browser
+
 .PHONY: test
 test: check domain-coverage  ## set up, check, then run every test
-	@$(BIN)/python -m pytest -n auto --dist worksteal
+	@$(BIN)/python -m pytest -n 3 --dist worksteal $(BROWSER_TESTS)
+	@$(BIN)/python -m pytest -n auto --dist worksteal --ignore $(BROWSER_TESTS)
 
 .PHONY: failover
 failover: setup  ## lose twenty primaries under load, and nothing that was accepted
@@ -141,6 +145,10 @@ bench-horizon: setup  ## drain a backlog before, beside and after a transaction 
 bench-flat: setup  ## what a delivery costs with much due, much behind, many endpoints, large payloads, TLS; ONLY=tls for one
 	@$(BIN)/python -m tests.loadtest.flat $(foreach name,$(ONLY),--only $(name))
 
+.PHONY: bench-console
+bench-console: setup  ## what a page of the console takes with 1,000,000 deliveries stored, and what ten live pages cost the gateway
+	@$(BIN)/python -m tests.console.budget
+
 .PHONY: bench-retention
 bench-retention: setup  ## ingest while days with a million attempts are dropped and a day of events is pruned
 	@$(BIN)/python -m tests.loadtest.retention
@@ -154,6 +162,10 @@ bench-scale: setup  ## what an event costs the server, and what a gateway, a dis
 	@$(BIN)/python -m tests.loadtest.flow
 	@$(BIN)/python -m tests.loadtest.heads
 	@$(BIN)/python -m tests.loadtest.scale
+
+.PHONY: screenshots
+screenshots: setup  ## take docs/images anew: the console's pages in Chromium, on a Relay with real deliveries
+	@$(BIN)/python -m tests.console.screenshots
 
 .PHONY: load-test
 load-test: setup  ## measure one configuration after the other on a quiet machine, and write docs/load-test.md anew

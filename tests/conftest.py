@@ -36,9 +36,9 @@ MISSING_TOOL = "missing tool"
 CI = os.environ.get("CI") == "true"
 TESTS = Path(__file__).parent
 CPU_SECONDS_ALLOWED = {"domain": 2.0}
-WORKERS_PER_CORE, MOST_WORKERS = 3, 12
-"""Most tests wait for others most of the time: for servers, commands, and bounds that they are about. Each worker has a
-server in memory."""
+WORKERS_PER_CORE, MOST_WORKERS = 2, 12
+"""A test waits most of the time, but mostly for servers and commands that need a core themselves: more workers only
+make each test slower. Each worker has a server in memory."""
 
 # No deadline: how long an example takes tells about the machine only. In CI the examples are the same each
 # time, so that a change is judged by itself.
@@ -142,7 +142,12 @@ def pytest_xdist_auto_num_workers() -> int:
 @pytest.hookimpl(tryfirst=True)
 def pytest_sessionstart(session: pytest.Session) -> None:
     """Begin the run, before anything makes a temporary folder and before there are workers."""
-    if not _is_worker(session.config):
+    if _is_worker(session.config):
+        # Linux may share the cores out by session (sched(7), "autogroup"), and every server under test has its own. In
+        # one session all workers together, with the receivers in them, would get no more than a single server.
+        # Ctrl-C then reaches the main process alone, which ends the workers some seconds later.
+        os.setsid()
+    else:
         run = session.config.stash[_run] = Run.begin()
         run.watch(session.config._tmp_path_factory.getbasetemp())  # type: ignore[attr-defined] # only fixtures are given it
 

@@ -427,9 +427,7 @@ async def test_whoever_changes_credentials_at_once_with_many_others_waits_for_a_
 async def test_a_change_waits_for_its_turn_so_long_and_no_longer(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     await administered(world, "admin")
     monkeypatch.setattr("relay.api.credential_changes.TURN_SECONDS", 0.0)
-    first, second = await asyncio.gather(
-        *(world.send("POST", SOURCES, {"name": name, "auth": ["hmac"]}) for name in ("first", "second"))
-    )
-    assert first.status == 201
+    async with world.api.state.deps.prover.register.changing:  # the turn of a change that came before
+        second = await world.send("POST", SOURCES, {"name": "second", "auth": ["hmac"]})
     assert refused(second) == (503, "overloaded")
     assert (await world.send("POST", SOURCES, {"name": "second", "auth": ["hmac"]})).status == 201

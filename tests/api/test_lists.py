@@ -177,6 +177,16 @@ async def test_a_receipt_of_many_deliveries_shows_the_first_in_a_list_and_counts
     assert (len(whole["deliveries"]), whole["delivery_count"]) == (101, 101)
 
 
+@pytest.mark.parametrize("most", [0, 1])
+async def test_a_list_shows_no_more_deliveries_than_are_asked_for(world: World, most: int) -> None:
+    for _ in range(2):
+        await world.create()
+    await world.post_event()
+    (whole,) = await world.pages(RECEIPTS)
+    (item,) = (await world.get(f"{RECEIPTS}?deliveries={most}")).json()["data"]
+    assert item == {**whole, "deliveries": whole["deliveries"][:most]}
+
+
 async def test_deliveries_are_listed_by_status(world: World) -> None:
     endpoint = await world.create()
     wanted = {}
@@ -213,7 +223,7 @@ BAD_FILTERS = {
     f"{RECEIPTS}?since=2026-11-30T09:05:00": "an instant is written as 2026-",
     f"{RECEIPTS}?until=2026-13-30T09:05:00Z": "there is no such instant",
     f"{RECEIPTS}?until=0001-01-01T00:00:00%2B23:00": "there is no such instant",
-    f"{RECEIPTS}?consumr=ledger": "known are limit, cursor, state, type, event_id, consumer, since, until",
+    f"{RECEIPTS}?consumr=ledger": "known are limit, cursor, deliveries, state, type, event_id, consumer, since, until",
     f"{RECEIPTS}?state=open&state=closed": "given more than once: state",
     f"{RECEIPTS}?limit=0": "greater than or equal to 1",
     f"{RECEIPTS}?limit=-1": "greater than or equal to 1",
@@ -222,7 +232,8 @@ BAD_FILTERS = {
     f"{RECEIPTS}?limit=1e9": "valid integer",
     f"{RECEIPTS}?limit=abc": "valid integer",
     f"{RECEIPTS}?limit=": "valid integer",
-    f"{ENDPOINTS}?state=active": "known are limit, cursor",
+    f"{ENDPOINTS}?status=active": "known are state, limit, cursor",
+    f"{ENDPOINTS}?state=open": "'active', 'paused' or 'disabled'",
     f"{ENDPOINTS}/ID/deliveries?status=void": "'pending', 'in_flight', 'delivered' or 'dead'",
     f"{ENDPOINTS}/ID/deliveries?status=lost": "'pending', 'in_flight', 'delivered' or 'dead'",
     f"{ENDPOINTS}/ID/deliveries?state=dead": "known are status, limit, cursor",

@@ -64,6 +64,7 @@ async def test_a_receipt_has_its_envelope_and_what_is_owed(world: World) -> None
         "last_error": None,
         "redriven_at": None,
         "discarded_at": None,
+        "endpoint_state": "active",
     }
     assert told(shown) == UNTIL_ROUTED
     moments = [entry["at_ms"] for entry in shown.pop("timeline")]

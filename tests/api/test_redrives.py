@@ -6,6 +6,7 @@ import asyncio
 import hashlib
 import json
 import os
+from datetime import datetime
 from typing import Any
 
 import pytest
@@ -260,10 +261,10 @@ async def test_the_same_filter_lists_counts_and_moves_the_same(world: World, que
     assert [letter["reason"] for letter in await world.pages(f"{DEAD_LETTERS}?{query}")] == reasons
     wanted = dict(part.split("=") for part in query.split("&") if part)
     counted = await post(world, f"{DEAD_LETTERS}/discard", {**wanted, "dry_run": True})
-    assert counted.json() == {"dry_run": True, "count": len(reasons), "more": False, "next_cursor": None}
+    assert told_of(counted) == {"dry_run": True, "count": len(reasons), "more": False, "next_cursor": None}
     assert len(await world.pages(DEAD_LETTERS)) == 2
     discarded = await post(world, f"{DEAD_LETTERS}/discard", wanted)
-    assert (discarded.status, discarded.json()) == (
+    assert (discarded.status, told_of(discarded)) == (
         202,
         {"dry_run": False, "count": len(reasons), "more": False, "next_cursor": None},
     )
@@ -277,6 +278,89 @@ async def test_dead_letters_are_sent_again_so_many_at_a_time(world: World) -> No
     answers = [(await post(world, f"{DEAD_LETTERS}/redrive", {"limit": 2})).json() for _ in range(3)]
     assert [(each["count"], each["more"]) for each in answers] == [(2, True), (2, True), (1, False)]
     assert (await world.get(DEAD_LETTERS)).json()["data"] == []
+
+
+def told_of(reply: Reply) -> dict[str, Any]:
+    """What a bulk call answers, but for its moment."""
+    return {name: value for name, value in reply.json().items() if name != "as_of"}
+
+
+async def test_what_dies_after_a_count_is_not_sent_again_by_the_calls_that_go_on_until_its_moment(world: World) -> None:
+    await world.create()
+    await world.post_batch(3)
+    await world.sql("update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()")
+    until = (await post(world, f"{DEAD_LETTERS}/redrive", {"dry_run": True})).json()["as_of"]
+    await world.sql(
+        "update deliveries set dead_at = $1::timestamptz where id = (select id from deliveries order by id limit 1)",
+        datetime.fromisoformat(until),
+    )
+    wanted = {"until": until, "limit": 1}
+    first = (await post(world, f"{DEAD_LETTERS}/redrive", wanted)).json()
+    assert (first["count"], first["more"]) == (1, True)
+    await world.sql(
+        "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now() + interval '1 second'"
+        " where status = 'pending'"
+    )
+    second = (await post(world, f"{DEAD_LETTERS}/redrive", {**wanted, "cursor": first["next_cursor"]})).json()
+    assert (second["count"], second["more"]) == (1, False)
+    assert len(await world.pages(f"{DEAD_LETTERS}?until={until}")) == 0
+    assert len(await world.pages(DEAD_LETTERS)) == 2
+
+
+@pytest.mark.parametrize("call", ["redrive", "discard"])
+async def test_one_dead_letter_is_named_by_its_receipt_and_consumer(world: World, call: str) -> None:
+    await world.create(name="ledger")
+    await world.create(name="mailer")
+    accepted, _ = await world.post_batch(2)
+    await world.sql("update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()")
+    one = {"receipt_id": accepted["receipt_id"], "consumer": "mailer"}
+    listed = await world.pages(f"{DEAD_LETTERS}?receipt_id={accepted['receipt_id']}", 1)
+    assert {each["consumer"] for each in listed} == {"ledger", "mailer"}
+    assert (await post(world, f"{DEAD_LETTERS}/{call}", one)).json()["count"] == 1
+    left = await world.pages(DEAD_LETTERS)
+    assert len(left) == 3
+    assert ("mailer", one["receipt_id"]) not in {(each["consumer"], each["receipt_id"]) for each in left}
+    (entry,) = (await world.get(f"/v1/audit?subject={one['receipt_id']}")).json()["data"]
+    assert entry["details"] == {"count": 1, "consumer": "mailer"}
+
+
+async def test_dead_letters_are_counted_by_consumer_and_reason(world: World) -> None:
+    endpoint = await world.create(name="ledger", event_types=["invoice.*"])
+    await bury(world)
+    await world.post_event("nobody.wants")
+    page = (await world.get(f"{DEAD_LETTERS}/groups")).json()
+    assert [(each["consumer"], each["reason"], each["count"], each["more"]) for each in page["data"]] == [
+        (None, "no_route", 1, False),
+        ("ledger", "permanent_failure", 1, False),
+    ]
+    assert page["data"][1]["endpoint_id"] == endpoint["id"]
+    assert page["data"][1]["oldest_at"] == page["data"][1]["newest_at"] <= page["as_of"]
+    assert page["next_cursor"] is None
+
+
+@pytest.mark.parametrize("limit", [1, 2, 3])
+async def test_groups_are_all_listed_once_page_by_page(world: World, limit: int) -> None:
+    for name in ("a", "b"):
+        await world.create(name=name, event_types=["invoice.*"])
+    await world.post_batch(2)
+    await world.sql("update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()")
+    await world.sql(
+        "update deliveries set dead_reason = 'refused'"
+        " where receipt_id = (select id from receipts order by id desc limit 1)"
+    )
+    await world.post_event("nobody.wants")
+    groups = await world.pages(f"{DEAD_LETTERS}/groups", limit)
+    assert groups.pop(0)["reason"] == "no_route"
+    assert sorted((each["consumer"], each["reason"]) for each in groups) == [
+        ("a", "exhausted"), ("a", "refused"), ("b", "exhausted"), ("b", "refused"),
+    ]  # fmt: skip # pairs side by side
+    assert (await world.get(f"{DEAD_LETTERS}/groups?cursor=nonsense")).code == "bad_cursor"
+
+
+@pytest.mark.parametrize("receipt", ["rcp_", "x", "", "rcp_" + "g" * 32])
+async def test_what_is_no_receipt_is_a_bad_filter(world: World, receipt: str) -> None:
+    assert (await world.get(f"{DEAD_LETTERS}?receipt_id={receipt}")).code == "bad_filter"
+    assert (await post(world, f"{DEAD_LETTERS}/discard", {"receipt_id": receipt})).code == "bad_filter"
 
 
 async def test_a_call_goes_on_where_the_one_before_ended(world: World) -> None:
@@ -294,7 +378,7 @@ async def test_all_dead_letters_are_sent_again_where_none_is_named(world: World)
     await world.create()
     await world.post_batch(3)
     await world.sql("update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()")
-    assert (await post(world, f"{DEAD_LETTERS}/redrive", {})).json() == {
+    assert told_of(await post(world, f"{DEAD_LETTERS}/redrive", {})) == {
         "dry_run": False,
         "count": 3,
         "more": False,

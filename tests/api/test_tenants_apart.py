@@ -20,6 +20,7 @@ THEIRS = "acct_theirs"
 
 BY_ID: dict[str, tuple[str, object]] = {
     "get_endpoint": ("endpoint", None),
+    "get_endpoint_health": ("endpoint", None),
     "change_endpoint": ("endpoint", {"burst": 7}),
     "remove_endpoint": ("endpoint", None),
     "list_deliveries": ("endpoint", None),
@@ -45,6 +46,7 @@ BY_ID: dict[str, tuple[str, object]] = {
 LISTS = {
     "list_audit",
     "list_endpoints",
+    "list_endpoint_health",
     "list_receipts",
     "list_dead_letters",
     "list_schemas",
@@ -53,6 +55,9 @@ LISTS = {
     "list_keys",
 }
 """Routes to many things: of another tenant's there are none."""
+
+COUNTS = {"group_dead_letters"}
+"""Like lists, but what they answer tells its moment, and so is never twice the same."""
 
 IN_BULK = {"redrive_dead_letters", "discard_dead_letters"}
 
@@ -71,7 +76,7 @@ OPERATORS: dict[str, object] = {
     "change_tenant": {"strict_schemas": True},
     "remove_tenant": None,
 }
-SHOWS_ITS_OWN = {"list_tenants"}
+SHOWS_ITS_OWN = {"list_tenants", "read_signals"}
 OF_THE_PROCESS = {"healthz", "readyz", "metrics"}
 
 
@@ -147,7 +152,16 @@ async def two(world: World) -> Two:
 
 
 def test_every_route_has_a_case_here() -> None:
-    assert set(operations()) == {*BY_ID, *LISTS, *IN_BULK, *MAKING, *OPERATORS, *SHOWS_ITS_OWN, *OF_THE_PROCESS}
+    assert set(operations()) == {
+        *BY_ID,
+        *LISTS,
+        *COUNTS,
+        *IN_BULK,
+        *MAKING,
+        *OPERATORS,
+        *SHOWS_ITS_OWN,
+        *OF_THE_PROCESS,
+    }
 
 
 async def test_what_is_another_tenants_is_as_if_it_were_not_there(world: World) -> None:
@@ -162,7 +176,7 @@ async def test_what_is_another_tenants_is_as_if_it_were_not_there(world: World) 
     assert await tenants.state() == before
 
 
-@pytest.mark.parametrize("name", sorted(LISTS))
+@pytest.mark.parametrize("name", sorted(LISTS | COUNTS))
 async def test_a_list_has_nothing_of_another_tenants(world: World, name: str) -> None:
     tenants = await two(world)
     ours = await tenants.ask(name, tenant=tenants.ours)
@@ -229,6 +243,16 @@ async def test_a_tenant_sees_no_other_tenant(world: World) -> None:
     tenants = await two(world)
     reply = await tenants.ask("list_tenants", tenant=tenants.theirs)
     assert [each["id"] for each in reply.json()["data"]] == [THEIRS]
+
+
+async def test_a_tenants_signals_are_of_its_own_events(world: World) -> None:
+    """But for the commits: the journal is everybody's."""
+    tenants = await two(world)
+    told = (await tenants.ask("read_signals", tenant=tenants.theirs)).json()
+    assert (await tenants.ask("read_signals", tenant=tenants.ours)).json()["dead_letter_inflow"]["data"] != []
+    assert told["dead_letter_inflow"]["data"] == []
+    assert told["throughput"] == {"accepted_per_second": 0.0, "acked_per_second": 0.0}
+    assert {told["depth"][each] for each in ("pending", "in_flight", "dead")} == {0}
 
 
 async def test_an_id_that_is_made_up_is_found_by_nobody(world: World) -> None:

@@ -12,7 +12,7 @@ import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Iterable, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, TypeVar
 from uuid import UUID
 
 import asyncpg
@@ -34,6 +34,7 @@ from relay.store.barrier import NAME as BARRIER
 from relay.store.barrier import Barrier
 from relay.store.database import Commits, Database
 from relay.store.dead_letters import DeadLetters
+from relay.store.endpoint_health import EndpointsHealth
 from relay.store.endpoints import Destinations, Endpoints
 from relay.store.health import Health
 from relay.store.history import History
@@ -43,16 +44,20 @@ from relay.store.queue import FIRST_LANE, Queue
 from relay.store.receipts import Receipts
 from relay.store.redrive import Redrives
 from relay.store.schemas import Schemas
+from relay.store.signals import Signals
 from relay.store.signed_requests import SignedRequests
 from relay.store.vault import Vault, new_key
 from relay.store.wakeups import WakeupSender
 from relay.transports.chat import Platforms
 from relay.web.judging import Judge
 from relay.web.once import Once
+from relay.web.proving import Prover
 from relay.web.serving import by_path
 from tests.support.administration import Administration, prover_of
 from tests.support.asgi import Reply, call
 from tests.support.world import Ear, real_ambient
+
+_T = TypeVar("_T")
 
 JSON = ("Content-Type", "application/json")
 MAX_BODY_BYTES = 65_536
@@ -144,6 +149,7 @@ class World:
     ear: Ear
     barrier: Barrier
     credentials: Administration
+    prover: Prover
     shown: list[tuple[str, str]] = field(default_factory=list)
     """The headers that every request of the tests shows from now on."""
 
@@ -178,11 +184,13 @@ class World:
                 destinations=destinations,
                 receipts=receipts,
                 history=History(database),
+                endpoints_health=EndpointsHealth(database),
                 dead_letters=DeadLetters(database),
                 redrives=Redrives(database, entropy=ambient.entropy, key_retention_seconds=86_400.0),
                 acks=Acks(database),
                 audit=Audit(database),
                 queue=queue,
+                signals=Signals(database),
                 schemas=schemas,
                 judge=judge,
                 issuer=Issuer(database, vault),
@@ -225,6 +233,7 @@ class World:
                     ear,
                     barrier,
                     Administration(database, vault),
+                    prover,
                 )
         finally:
             await gateway.drain(5.0)
@@ -241,6 +250,18 @@ class World:
         if value is None:
             return await call(self.app, method, path, headers=self.shown)
         return await call(self.app, method, path, headers=[*self.shown, JSON], body=json.dumps(value).encode())
+
+    async def race_for_endpoints(self, *changes: Awaitable[_T]) -> list[_T]:
+        """Let each come as far as the lock of its endpoint before any gets it. Raises `TimeoutError`."""
+        waiting = (
+            "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
+        )
+        async with asyncio.timeout(10), self.database.transaction() as holder:
+            await holder.execute("select from endpoints for no key update")
+            racing = asyncio.gather(*changes)
+            while await holder.fetchval(waiting) < len(changes):
+                await holder.execute("select pg_stat_clear_snapshot()")
+        return await racing
 
     async def create(self, **fields: object) -> Any:
         """Create an endpoint; answers it."""

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 
 import pytest
 
-from relay.broker import LONGEST_WAIT_SECONDS, Broker, BrokerUnavailable, RedisStreams
+from relay.broker import Broker, BrokerUnavailable, RedisStreams
 from relay.broker.client import ANSWER_SECONDS, MOST_CONNECTIONS
 from tests.broker.grounds import RedisGround, deliveries, ids
 from tests.broker.test_losses import blocked
@@ -97,7 +97,6 @@ async def test_more_calls_at_once_than_connections_take_turns(redis_ground: Redi
 
 
 async def test_a_read_that_may_not_wait_does_not_wait_for_ever(redis_ground: RedisGround) -> None:
-    """BLOCK 0 is for ever."""
-    async with asyncio.timeout(LONGEST_WAIT_SECONDS / 2):
-        for seconds in (0.0, 0.0001, -1.0):
-            assert list(await redis_ground.consumer().receive(count=1, wait_seconds=seconds)) == []
+    """BLOCK 0 is for ever, and would end as `BrokerUnavailable` at the bound of the call."""
+    for seconds in (0.0, 0.0001, -1.0):
+        assert list(await redis_ground.consumer().receive(count=1, wait_seconds=seconds)) == []

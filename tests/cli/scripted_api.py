@@ -47,12 +47,6 @@ def scripted(answer: Callable[[Call], Answer], tls: SSLContext | None = None) ->
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
 
-        def do_GET(self) -> None:
-            self._do()
-
-        def do_POST(self) -> None:
-            self._do()
-
         def _do(self) -> None:
             length = int(self.headers.get("content-length", 0))
             raw = self.rfile.read(length)
@@ -70,11 +64,7 @@ def scripted(answer: Callable[[Call], Answer], tls: SSLContext | None = None) ->
             self.end_headers()
             self.wfile.write(body)
 
-        def do_PATCH(self) -> None:
-            self._do()
-
-        def do_DELETE(self) -> None:
-            self._do()
+        do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = _do  # noqa: N815 - the names that the library calls
 
         def log_message(self, *_: object) -> None:
             """Say nothing."""

@@ -126,6 +126,14 @@ def test_watching_ends_at_its_timeout(relay: Service, shell: Shell) -> None:
     assert "still open after 0.3 s" in only_line(done.stderr)
 
 
+def test_watching_says_meanwhile_why_it_has_not_arrived(relay: Service, shell: Shell) -> None:
+    shell.document("endpoints", "add", receiver(relay, "/429?retry_after=600"), "--name", "busy", "--type", "is.busy")
+    receipt = shell.document("send", "is.busy")["receipt_id"]
+    assert any(shell.document("receipt", receipt)["deliveries"][0]["last_error"] for _ in range(60))
+    shown = shell.run("receipt", receipt, "--watch", "--timeout", "5", "--text").stdout.decode()
+    assert shown.count("It has not arrived at busy") == 2  # once while nothing changes, and in the story at the end
+
+
 def test_watching_what_a_pause_holds_ends_at_once_and_says_how_it_goes_on(relay: Service, shell: Shell) -> None:
     shell.document("endpoints", "add", receiver(relay, "/ok/held"), "--name", "on hold", "--type", "on.hold")
     shell.document("endpoints", "pause", "on hold")
@@ -232,7 +240,7 @@ def test_a_person_sees_tables_and_the_story_of_a_receipt(relay: Service, shell: 
     assert re.search(r"B4 +acked +[\d.]+ ms +person", shown)
     assert "closed: delivered" in shown
     assert a_table(shown, ("B1 Accept", "B2 Durable", "B3 Route", "B4 Prove"))
-    assert a_table(shown, ("person", "delivered", "1 try"))
+    assert a_table(shown, ("person", "delivered", "1 attempt"))
 
 
 def test_the_story_of_a_receipt_is_drawn_on_a_pipe_where_it_is_asked_for(relay: Service, shell: Shell) -> None:
@@ -243,7 +251,7 @@ def test_the_story_of_a_receipt_is_drawn_on_a_pipe_where_it_is_asked_for(relay: 
     assert "\x1b" not in shown
     assert max(map(len, shown.splitlines())) <= 80
     assert "It has not arrived at piped: it is a dead letter at B3" in " ".join(shown.split())
-    assert re.search(r"^  x \+.*try 1  400 .*permanent", shown, re.MULTILINE)
+    assert re.search(r"^  x \+.*attempt 1  400 .*permanent", shown, re.MULTILINE)
 
 
 def test_json_goes_before_text_where_both_are_asked_for(shell: Shell) -> None:

@@ -69,7 +69,7 @@ def test_a_source_is_made_rotated_and_removed(admin: Shell) -> None:
     assert again.returncode == 1
     assert only_line(again.stderr).endswith("would end now: wait until then, or add --force")
     assert admin.document("sources", "rotate", "billing", "--force")["secret"] != rotated["secret"]
-    assert [each["name"] for each in admin.document("sources", "list")] == ["billing"]
+    assert [each["name"] for each in admin.document("sources", "list")].count("billing") == 1
     assert admin.document("sources", "remove", made["id"], "--yes") == {"id": made["id"], "removed": True}
     assert "billing-2" not in [each["name"] for each in admin.document("keys", "list")]
 

@@ -1,5 +1,5 @@
 """Claims about every command that talks to Relay, whatever its streams are: the exit code tells the truth about the
-deed, odd text from elsewhere spoils nothing, and a reader who leaves early is no fault."""
+deed, odd text from elsewhere spoils nothing, and a reader who leaves early is no fault. Case C174."""
 
 from __future__ import annotations
 
@@ -9,16 +9,21 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 
-from tests.cli.conftest import Shell, on_a_terminal, only_line
+from relay.cli.reference import commands
+from tests.cli.conftest import EXAMPLE_KEY, Shell, on_a_terminal, only_line
 from tests.cli.scripted_api import Answer, Call, ScriptedApi, scripted
 from tests.cli.test_streams import ASCII, ODD
 from tests.support.installation import RELAY, START_SECONDS
 
 RECEIPT_ID = "rcp_" + "1" * 32
 ENDPOINT_ID = "ep_" + "2" * 32
+KEY_ID = "key_" + "3" * 32
+SOURCE_ID = "src_" + "4" * 32
+TENANT_ID = "acct_odd"
 DELIVERY_ID = "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1"
 AT = "2026-01-31T09:05:00.120Z"
 
@@ -38,6 +43,7 @@ DELIVERY = {
     "last_error": ODD,
     "redriven_at": None,
     "discarded_at": None,
+    "endpoint_state": "active",
 }
 ATTEMPT = {
     "attempt": 1,
@@ -91,7 +97,38 @@ LETTER = {
 }
 REDRIVEN = {"id": DELIVERY_ID, "endpoint_id": ENDPOINT_ID, "consumer": ODD, "generation": 1}
 
+KEY = {"id": KEY_ID, "tenant": TENANT_ID, "name": ODD, "scopes": ["read"], "source": ODD, "created_at": AT}
+SOURCE = {
+    "id": SOURCE_ID,
+    "tenant": TENANT_ID,
+    "name": ODD,
+    "auth": ["hmac"],
+    "certificate_subject": ODD,
+    "previous_secret_expires_at": None,
+}
+TENANT = {"id": TENANT_ID, "name": ODD, "strict_schemas": False, "created_at": AT}
+SCHEMA = {"name": "invoice.paid/v3", "type": "invoice.paid", "version": "v3", "created_at": AT, "digest": ODD}
+
 ANSWERS = {
+    "POST /v1/events": {"receipt_id": RECEIPT_ID, "deliveries": [{"consumer": ODD}]},
+    "POST /v1/events/batch": {"data": [{"receipt_id": RECEIPT_ID, "deliveries": [{"consumer": ODD}]}]},
+    "POST /v1/endpoints": {**ENDPOINT, "secret": ODD},
+    f"PATCH /v1/endpoints/{ENDPOINT_ID}": ENDPOINT,
+    f"DELETE /v1/endpoints/{ENDPOINT_ID}": None,
+    f"POST /v1/endpoints/{ENDPOINT_ID}/resume": ENDPOINT,
+    "GET /v1/keys": {"data": [KEY], "next_cursor": None},
+    "POST /v1/keys": {**KEY, "secret": "rk_x"},
+    f"DELETE /v1/keys/{KEY_ID}": None,
+    "GET /v1/sources": {"data": [SOURCE], "next_cursor": None},
+    "POST /v1/sources": {**SOURCE, "secret": ODD},
+    f"PATCH /v1/sources/{SOURCE_ID}": SOURCE,
+    f"DELETE /v1/sources/{SOURCE_ID}": None,
+    f"POST /v1/sources/{SOURCE_ID}/rotate": {"id": SOURCE_ID, "secret": ODD, "previous_secret_expires_at": AT},
+    "POST /v1/tenants": TENANT,
+    f"PATCH /v1/tenants/{TENANT_ID}": TENANT,
+    f"DELETE /v1/tenants/{TENANT_ID}": None,
+    "GET /v1/schemas": {"data": [SCHEMA], "next_cursor": None},
+    "PUT /v1/schemas/invoice.paid/v3": SCHEMA,
     f"GET /v1/receipts/{RECEIPT_ID}": RECEIPT,
     "GET /v1/receipts": {"data": [RECEIPT], "next_cursor": None},
     f"POST /v1/receipts/{RECEIPT_ID}/redrive": {"receipt_id": RECEIPT_ID, "redriven": [REDRIVEN]},
@@ -124,15 +161,60 @@ SHOWING = [
     "dlq redrive --dry-run",
 ]
 DOING = [
+    "send invoice.paid {folder}/schema.json",
+    "send --batch {folder}/events.jsonl",
+    "endpoints add https://example.com/hooks",
+    f"endpoints change {ENDPOINT_ID} --rate 50",
+    f"endpoints pause {ENDPOINT_ID}",
+    f"endpoints remove {ENDPOINT_ID} --yes",
+    f"endpoints resume {ENDPOINT_ID}",
+    f"endpoints rotate-secret {ENDPOINT_ID}",
+    f"endpoints test {ENDPOINT_ID}",
+    "keys create shop --scope read",
+    f"keys revoke {KEY_ID} --yes",
+    "sources create billing --auth hmac",
+    f"sources change {SOURCE_ID} --auth hmac",
+    f"sources remove {SOURCE_ID} --yes",
+    f"sources rotate {SOURCE_ID}",
+    "tenants create Acme --strict-schemas",
+    f"tenants change {TENANT_ID} --strict-schemas",
+    f"tenants remove {TENANT_ID} --yes",
+    "schemas put invoice.paid/v3 {folder}/schema.json",
     f"redrive {RECEIPT_ID}",
     f"redrive {DELIVERY_ID}",
     "dlq redrive --yes",
     "dlq discard --yes",
-    f"endpoints test {ENDPOINT_ID}",
-    f"endpoints pause {ENDPOINT_ID}",
-    f"endpoints rotate-secret {ENDPOINT_ID}",
 ]
-each_command = pytest.mark.parametrize("command", [*SHOWING, *DOING])
+AT_HOME = ["migrate", "keys create --local", "keys reencrypt", "secret-key --add"]
+"""What changes something without a Relay to talk to."""
+
+CHANGES_NOTHING = {
+    *("audit", "config", "deliveries", "doctor", "endpoints list", "endpoints show", "keys list", "receipt", "verify"),
+    *("schemas list", "schemas show", "sources list", "tenants list", "top", "dlq list"),
+}
+RUNS = {"up", "gateway", "dispatcher", "testkit"}
+
+QUIET: Any = {"stdin": subprocess.DEVNULL, "capture_output": True}
+"""How a command is run that could otherwise read what is meant for the tests."""
+
+each_command = pytest.mark.parametrize("command", [*SHOWING, *DOING], indirect=True)
+
+
+@pytest.fixture
+def command(request: pytest.FixtureRequest, tmp_path: Path) -> str:
+    """A command line, with the files that it names."""
+    (tmp_path / "events.jsonl").write_text('{"type": "invoice.paid", "payload": {}}\n')
+    (tmp_path / "schema.json").write_text("{}")
+    return str(request.param).format(folder=tmp_path)
+
+
+def test_every_command_that_changes_something_is_among_these() -> None:
+    """C174: a new command is put here, or said to change nothing."""
+    every = {" ".join(context.command_path.split()[1:]) for context, _ in commands()}
+    done = {name for name in every for line in (*DOING, *AT_HOME) if f"{line} ".startswith(f"{name} ")}
+    measures = {name for name in every if name.startswith("loadtest ")}
+    assert every == done | CHANGES_NOTHING | RUNS | measures
+    assert not done & CHANGES_NOTHING
 
 
 @pytest.fixture
@@ -164,7 +246,7 @@ def test_on_an_ascii_terminal_odd_text_is_escaped(api: ScriptedApi, lonely: Shel
 @each_command
 def test_a_reader_who_leaves_early_is_no_fault(api: ScriptedApi, lonely: Shell, command: str) -> None:
     words = ["bash", "-c", f'set -o pipefail; "$0" {command} | head -1', str(RELAY)]
-    done = subprocess.run(words, env=lonely.environment, timeout=START_SECONDS, capture_output=True, check=False)
+    done = subprocess.run(words, env=lonely.environment, timeout=START_SECONDS, check=False, **QUIET)
     assert (done.returncode, done.stderr) == (0, b"")
 
     reading, writing = os.pipe()
@@ -177,7 +259,7 @@ def test_a_reader_who_leaves_early_is_no_fault(api: ScriptedApi, lonely: Shell, 
 @each_command
 def test_a_closed_stdout_is_no_fault(api: ScriptedApi, lonely: Shell, command: str) -> None:
     words = ["sh", "-c", f'exec "$0" {command} >&-', str(RELAY)]
-    done = subprocess.run(words, env=lonely.environment, timeout=START_SECONDS, capture_output=True, check=False)
+    done = subprocess.run(words, env=lonely.environment, timeout=START_SECONDS, check=False, **QUIET)
     assert (done.returncode, done.stderr) == (0, b"")
 
 
@@ -192,12 +274,32 @@ def test_whoever_is_started_has_the_descriptors_that_were_closed() -> None:
     assert subprocess.run(words, timeout=START_SECONDS, check=False).returncode == 0
 
 
-@pytest.mark.parametrize("command", DOING)
+@pytest.mark.parametrize("command", DOING, indirect=True)
 def test_a_deed_whose_description_cannot_be_written_is_done(api: ScriptedApi, lonely: Shell, command: str) -> None:
     with Path("/dev/full").open("wb") as full:
         done = lonely.run(*command.split(), stdout=full)
     assert done.returncode == 0
     assert only_line(done.stderr).endswith("but the output could not be written: No space left on device")
+
+
+@pytest.mark.parametrize("line", AT_HOME)
+def test_a_deed_at_home_whose_description_cannot_be_written_is_done(
+    lonely: Shell, database_dsn: str, tmp_path: Path, line: str
+) -> None:
+    """C174, without a Relay to talk to: for a database, or for the keys of a folder."""
+    keys = tmp_path / "secret-keys"
+    keys.touch(0o600)
+    keys.write_text(f"{EXAMPLE_KEY}\n")
+    home = {"RELAY_DATA_DIR": str(tmp_path)}
+    there = {"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": EXAMPLE_KEY}
+    with Path("/dev/full").open("wb") as full:
+        done = lonely.run(
+            *line.split(), stdout=full, environment={**ASCII, **(home if line.startswith("secret-key") else there)}
+        )
+    assert done.returncode == 0, done.stderr
+    assert (
+        done.stderr.decode().splitlines()[-1].endswith("but the output could not be written: No space left on device")
+    )
 
 
 @pytest.mark.parametrize("command", SHOWING)

@@ -2,98 +2,19 @@
 
 from __future__ import annotations
 
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from typing import Any
 
 import pytest
 from rich.console import Console
 
 from relay.cli.rendering import words
-from relay.cli.story import MOST_LANES, MOST_STEPS, Story, drawn
+from relay.cli.story import MOST_STEPS, Story, drawn
+from relay.web.story.boundaries import MOST_LANES
+from relay.web.story.spans import instant_words
+from tests.support.receipts import ID, RECEIPT, RECEIVED, at, attempt, delivery, moment, receipt, wait
 
-RECEIVED = datetime(2026, 12, 1, 12, 0, 0, tzinfo=UTC)
-RECEIPT = "rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1"
-ID = "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1"
 WIDTHS = [40, 80, 200]
-
-
-def at(seconds: float) -> str:
-    return (RECEIVED + timedelta(seconds=seconds)).isoformat(timespec="milliseconds").replace("+00:00", "Z")
-
-
-def moment(boundary: str, what: str, ms: float, consumer: str | None = None) -> dict[str, Any]:
-    return {"boundary": boundary, "what": what, "at_ms": ms, "consumer": consumer}
-
-
-def delivery(**facts: Any) -> dict[str, Any]:
-    return {
-        "id": ID,
-        "endpoint_id": "ep_1",
-        "consumer": "ledger",
-        "status": "pending",
-        "attempts": 0,
-        "generation": 0,
-        "acked_at": None,
-        "next_attempt_at": None,
-        "waiting_for": None,
-        "reason": None,
-        "boundary": "B3",
-        "last_error": None,
-        "redriven_at": None,
-        "discarded_at": None,
-        **facts,
-    }
-
-
-def attempt(number: int, seconds: float, outcome: str = "retryable", **facts: Any) -> dict[str, Any]:
-    return {
-        "attempt": number,
-        "generation": 0,
-        "at": at(seconds),
-        "outcome_class": outcome,
-        "reason": None,
-        "deferred_for_ms": None,
-        "status_code": 503,
-        "error_class": None,
-        "snippet": None,
-        "wait_ms": 0.5,
-        "connect_ms": 1.5,
-        "send_ms": 0.2,
-        "first_byte_ms": 7.5,
-        "total_ms": 9.4,
-        "display_url": None,
-        **facts,
-    }
-
-
-def wait(seconds: float, until: float, gate: str) -> dict[str, Any]:
-    """A wait behind a gate that was told when it opened, at `until`."""
-    nothing = dict.fromkeys(("status_code", "wait_ms", "connect_ms", "send_ms", "first_byte_ms", "total_ms"))
-    return attempt(1, until, "deferred", reason=gate, deferred_for_ms=int(seconds * 1000), **nothing)
-
-
-def receipt(*deliveries: dict[str, Any], moments: tuple[dict[str, Any], ...] = (), **facts: Any) -> dict[str, Any]:
-    begin = (
-        moment("B1", "checked", 0.1),
-        moment("B1", "receipt_assigned", 0.2),
-        moment("B2", "committed", 7.0),
-        moment("B2", "confirmed", 7.0),
-        moment("B1", "accepted", 7.0),
-        moment("B3", "routed", 7.0),
-    )
-    return {
-        "receipt_id": RECEIPT,
-        "type": "invoice.paid",
-        "received_at": at(0),
-        "state": "open",
-        "outcome": None,
-        "reason": None,
-        "discarded": 0,
-        "delivery_count": len(deliveries),
-        "deliveries": list(deliveries),
-        "timeline": [*begin, *moments],
-        **facts,
-    }
 
 
 def lines(shown: dict[str, Any], *attempts: dict[str, Any], now: float = 60.0, width: int = 80) -> list[str]:
@@ -147,11 +68,11 @@ def test_a_delivered_event_is_drawn_as_one_line_of_boundaries_and_a_lane() -> No
         "",
         "time since the request, log scale",
         "  |1 ms                                                     |10 ms",
-        "  - on its way  : ack awaited  o 2xx  * acked",
+        "  - on its way  : until its ack  o 2xx  * acked",
         "",
-        f"ledger  delivered  1 try  {ID}",
-        "                                                   --------------------------o:*",
-        "  o +19.9 ms    try 1  200  success  claimed for 0.5 ms  connect 1.5 ms",
+        f"ledger  delivered  1 attempt  {ID}",
+        "                                                   -------------------------o::*",
+        "  o +19.4 ms    attempt 1  200  success  claimed for 0.5 ms  connect 1.5 ms",
         "    send 0.2 ms  first byte 7.5 ms  total 9.4 ms",
         "  * +21.6 ms    acked",
     ]
@@ -159,12 +80,12 @@ def test_a_delivered_event_is_drawn_as_one_line_of_boundaries_and_a_lane() -> No
 
 def test_what_waits_for_a_retry_says_why_and_when_it_is_tried_next() -> None:
     shown = unwrapped(WAITING, *TRIED)
-    assert "It has not arrived at ledger: try 2 failed (the answer was 503); the next try is at" in shown
-    assert f"{at(64)}, in 4.0 s." in shown
+    assert 'It has not arrived at ledger: attempt 2 failed with "the answer was 503"; the next attempt is at' in shown
+    assert f"{instant_words(at(64))}, in 4.0 s." in shown
 
 
-def test_the_wait_between_two_tries_is_told_with_its_length_and_its_cause() -> None:
-    assert "after 2.1 s of backoff" in text(WAITING, *TRIED)
+def test_the_wait_between_two_attempts_is_told_with_its_length_and_its_cause() -> None:
+    assert "after 2.1 s (backoff)" in text(WAITING, *TRIED)
 
 
 @pytest.mark.parametrize("gate", ["breaker", "rate_limit", "endpoint_concurrency", "retry_after"])
@@ -177,25 +98,25 @@ def test_a_wait_behind_a_gate_is_told_by_the_name_of_the_gate(gate: str) -> None
 def test_what_stands_before_a_gate_that_opens_says_when(gate: str) -> None:
     shown = unwrapped(receipt(delivery(waiting_for=gate, next_attempt_at=at(90))))
     assert f"It has not arrived at ledger: {gate} holds it" in shown
-    assert f"the next try is at {at(90)}, in 30.0 s." in shown
+    assert f"the next attempt is at {instant_words(at(90))}, in 30.0 s." in shown
 
 
 def test_what_is_paused_says_that_a_person_has_to_resume_it() -> None:
     shown = unwrapped(PAUSED)
-    assert "its endpoint is paused, with no next try until `relay endpoints resume ledger`." in shown
-    assert "waits: paused no next try until it is resumed" in shown
+    assert "its endpoint is paused, with no next attempt until `relay endpoints resume ledger`." in shown
+    assert "waits: paused no next attempt until it is resumed" in shown
 
 
 def test_what_its_own_answer_disabled_is_told_from_what_a_person_paused() -> None:
     endpoint = {"state": "disabled", "state_reason": "it answered 410"}
     story = Story(PAUSED, RECEIVED, {}, {"ep_1": endpoint})
     shown = " ".join(" ".join(line.plain for line in drawn(story, 80)).split())
-    assert "its endpoint is disabled (it answered 410), with no next try until" in shown
+    assert "its endpoint is disabled (it answered 410), with no next attempt until" in shown
 
 
 def test_a_dead_letter_names_its_boundary_its_reason_and_the_way_out() -> None:
     shown = unwrapped(DEAD, attempt(1, 0.01, "permanent", status_code=400))
-    assert "it is a dead letter at B3 (permanent_failure) after try 1 failed (the answer was 400)" in shown
+    assert 'it is a dead letter at B3 (permanent_failure) after attempt 1 failed with "the answer was 400"' in shown
     assert f"`relay redrive {RECEIPT} --consumer ledger`" in shown
     assert "! 1 dead" in shown
     assert "dead because permanent_failure at B3" in shown
@@ -209,7 +130,7 @@ def test_a_redrive_begins_a_generation_on_the_same_lane() -> None:
     assert "It has arrived after a re-drive" in shown
 
 
-def test_an_ack_that_is_awaited_is_no_try_under_way() -> None:
+def test_an_ack_that_is_awaited_is_no_attempt_under_way() -> None:
     shown = unwrapped(receipt(delivery(status="in_flight", attempts=1, waiting_for="ack")), attempt(1, 0.01, "success"))
     assert "its receiver took it and has not acked it yet" in shown
     assert "its ack is awaited" in shown
@@ -218,7 +139,7 @@ def test_an_ack_that_is_awaited_is_no_try_under_way() -> None:
 def test_an_event_that_nobody_wanted_stops_at_the_third_boundary() -> None:
     nobody = receipt(reason="no_route", timeline=[moment("B1", "checked", 0.1), moment("B2", "committed", 7.0)])
     shown = unwrapped(nobody)
-    assert "no endpoint subscribes to invoice.paid: add one, then `relay redrive" in shown
+    assert "no endpoint subscribed to invoice.paid when it came: once one does, `relay redrive" in shown
     assert "! no_route" in shown
 
 
@@ -238,8 +159,8 @@ def test_of_several_that_miss_it_the_dead_one_is_told_and_when_another_is_tried(
         delivery(id="2", consumer="dead", status="dead", reason="exhausted"),
     )
     shown = unwrapped(two)
-    assert "It has not arrived at 2 of 2 consumers" in shown
-    assert f"; at later the next try is at {at(70)}, in 10.0 s." in shown
+    assert "It has not arrived at 2 of 2 consumers (1 dead, 1 waiting: retry); at dead: it is a dead letter" in shown
+    assert f"; at later the next attempt is at {instant_words(at(70))}, in 10.0 s." in shown
 
 
 def test_a_thousand_consumers_are_some_lanes_and_a_count() -> None:
@@ -255,12 +176,12 @@ def test_a_thousand_consumers_are_some_lanes_and_a_count() -> None:
     assert shown[-1] == f"and {1000 - MOST_LANES} more consumers: {1000 - MOST_LANES} delivered"
 
 
-def test_of_very_many_tries_the_first_and_the_last_are_told() -> None:
+def test_of_very_many_attempts_the_first_and_the_last_are_told() -> None:
     shown = lines(WAITING, *(attempt(number, number / 1000) for number in range(1, 501)))
     tries = [line for line in shown if line.startswith("  x ")]
     assert len(tries) <= MOST_STEPS
-    assert "  try 1 " in tries[0]
-    assert "  try 500 " in tries[-1]
+    assert "  attempt 1 " in tries[0]
+    assert "  attempt 500 " in tries[-1]
     assert any(line.strip() == f"... {501 - MOST_STEPS} more: relay deliveries {ID}" for line in unbroken(shown))
 
 

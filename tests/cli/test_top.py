@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import pty
 import select
@@ -17,6 +18,7 @@ import pytest
 
 from tests.cli.conftest import Shell, only_line
 from tests.support.installation import LOOPBACK, RELAY, START_SECONDS, Service
+from tests.support.scripted_server import Peer, ScriptedServer
 
 NOBODY = f"http://{LOOPBACK}:1"
 LEAVES_THE_SCREEN = b"\x1b[?1049l"
@@ -76,6 +78,36 @@ def test_on_a_pipe_it_prints_one_table_where_text_is_asked_for(relay: Service, s
     assert b"accepted" in done.stdout
 
 
+def test_a_program_gets_the_three_signals(relay: Service, shell: Shell) -> None:
+    seen = shell.document("top", "--every", "0.2", "--metrics", relay.url)
+    pages = {name: each["marks"]["page"] for name, each in seen["signals"].items()}
+    assert pages == {"commit_latency": 0.05, "oldest_open_receipt": 900, "dead_letter_inflow": 20}
+    assert seen["signals_missing"] is None
+
+
+def test_the_signals_are_on_the_live_screen(relay: Service, shell: Shell) -> None:
+    with watched(shell, "--metrics", relay.url) as top:
+        assert top.shows(b"Commit latency")
+
+
+def test_where_the_signals_are_refused_it_says_why_and_tells_the_rest(relay: Service, shell: Shell) -> None:
+    def refuse(peer: Peer) -> None:
+        peer.read_head()
+        peer.answer(401, b'{"code": "credential_missing", "detail": "the call needs a credential"}')
+
+    with ScriptedServer(refuse) as locked:
+        done = shell.run("top", "--every", "0.2", "--metrics", relay.url, environment={"RELAY_URL": locked.url("")})
+    seen = json.loads(done.stdout)
+    assert (done.returncode, seen["signals"], "RELAY_API_KEY" in seen["signals_missing"]) == (0, None, True)
+    assert seen["accepted_per_second"] is not None
+
+
+def test_where_the_signals_are_not_answered_it_says_why_and_shows_the_rest(relay: Service, lonely: Shell) -> None:
+    done = lonely.run("top", "--every", "0.2", "--text", "--metrics", relay.url)
+    assert f"no signals: Relay at {NOBODY} cannot be reached" in done.stdout.decode()
+    assert (done.returncode, b"accepted" in done.stdout) == (0, True)
+
+
 def test_a_process_that_is_away_is_a_line_and_the_code_1(relay: Service, shell: Shell) -> None:
     done = shell.run("top", "--every", "0.2", "--metrics", relay.url, "--metrics", NOBODY)
     assert (done.returncode, f"{NOBODY} is away" in only_line(done.stderr)) == (1, True)
@@ -107,3 +139,8 @@ def test_a_signal_ends_it_with_the_terminal_as_it_was(lonely: Shell, number: sig
         assert top.ended() == 130
         assert LEAVES_THE_SCREEN in top.shown
         assert termios.tcgetattr(top.its) == before
+
+
+@pytest.mark.parametrize("line", ["top --every nan", "receipt rcp_1 --watch --timeout inf", "receipt rcp_1/payload"])
+def test_what_is_no_number_or_no_id_is_a_wrong_usage(lonely: Shell, line: str) -> None:
+    assert lonely.run(*line.split()).returncode == 2

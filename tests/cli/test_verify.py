@@ -69,6 +69,7 @@ def test_the_folder_may_be_named_by_the_environment(shell: Shell, data: str) -> 
 
 
 def test_a_person_reads_what_was_proved(shell: Shell, data: str) -> None:
+    shell.document("send", "verified.now", stdin=b"{}")
     shown = on_a_terminal(shell, "verify", "--data", data)
     assert "Everything is there, whole and accounted for." in shown
     assert re.search(r"positions +gapless \(p06:1-[0-9]+\)", shown)

@@ -104,7 +104,8 @@ async def test_where_permits_are_scarce_every_endpoint_that_answers_has_its_shar
         for number in (200, 400, 600):
             await until_closed(house, number)
             shares = await delivered(house)
-            assert 2 * min(shares[lane] for lane in lanes) >= max(shares.values()), shares
+            # a lane may be one window ahead just by having been claimed last
+            assert 2 * min(shares[lane] for lane in lanes) >= max(shares.values()) - 16, shares
 
 
 async def test_an_endpoint_that_hangs_with_twenty_thousand_owed_keeps_its_first_window_and_no_more(

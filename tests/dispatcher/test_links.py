@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.dispatcher import maintainer, pruner, reaper, reconciler, recorder, reporter
+from relay.dispatcher import condenser, maintainer, pruner, reaper, reconciler, recorder, reporter
 from relay.domain.telemetry import Loop, LoopCrashed, LoopHeldUp, LoopSucceeded, ReceiptsClosed
 from relay.store import database as database_module
 from relay.store import health, wakeups
@@ -23,6 +23,8 @@ DEADLINE = 30.0
 
 QUICK = replace(TUNING, heartbeat_seconds=0.2)
 PERIODS = (
+    (condenser, "EVERY_SECONDS"),
+    (condenser, "DAYS_EVERY_SECONDS"),
     (maintainer, "EVERY_SECONDS"),
     (pruner, "EVERY_SECONDS"),
     (reaper, "EVERY_SECONDS"),
@@ -41,6 +43,7 @@ STATEMENTS = {
     Loop.HEARTBEAT: b"insert into heartbeats",
     Loop.MAINTAINER: b"ensure_day_partitions",
     Loop.PRUNER: b"delete from idempotency_keys",
+    Loop.CONDENSER: b"insert into dead_letter_days",
     Loop.REPORTER: b"journal_default_partition_rows",
 }
 """A piece of the text of what each loop asks."""

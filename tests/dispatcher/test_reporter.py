@@ -16,6 +16,7 @@ from relay.domain.housekeeping import QueueMeasured
 from relay.store.database import Database
 from relay.store.health import DEFAULT_PROMISES, SILENT_REPORTER_SECONDS, Health
 from relay.store.queue import Queue
+from relay.store.signals import Signals
 from tests.support.world import Ear, real_ambient
 
 
@@ -38,7 +39,9 @@ async def test_a_measurement_takes_a_twentieth_of_the_time_and_there_is_one_ever
 
     ear = Ear()
     ambient = replace(real_ambient(), monotonic=lambda: next(clock), sleep=sleep)
-    reporter = Reporter(store=Health(database), promises=DEFAULT_PROMISES, ambient=ambient, emit=ear)
+    reporter = Reporter(
+        store=Health(database), signals=Signals(database), promises=DEFAULT_PROMISES, ambient=ambient, emit=ear
+    )
     running = asyncio.create_task(reporter.run())
     async with asyncio.timeout(10):
         await enough.wait()

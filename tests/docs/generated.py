@@ -13,11 +13,13 @@ from relay import __version__, metrics, settings
 from relay.api import calls
 from relay.api.app import description
 from relay.cli import reference as commands
+from relay.console import snippets
 from relay.domain import answers_table, refusals_table, schedule_table, verification
 from relay.loadtest import sweep, sweep_report
 from relay.metrics import glossary
 from relay.web import problems
 from tests.docs.tree import ROOT
+from tests.support.pages import block
 
 COMMAND = "python -m tests.docs.generated"
 
@@ -63,8 +65,18 @@ SWEEP_RESULT = SWEEP_PAGE.with_suffix("") / "sweep.json"
 SWEEP = Part(SWEEP_PAGE, "sweep", lambda: sweep_report.part(sweep.read(SWEEP_RESULT.read_bytes()), "load-test"))
 PARTS = (SETTINGS, METRICS, LOGS, COMMANDS, ERROR_CODES, CALLS, ANSWERS, SCHEDULES, REFUSALS, FAULTS, SWEEP)
 
+RECEIVERS = ROOT / "src" / "relay" / "console" / "receivers"
+
+
+def receivers() -> dict[Path, str]:
+    """The files with the lines that the console shows of receivers, from the pages on which they are run."""
+    return {RECEIVERS / name: block(*place).text + "\n" for name, place in snippets.FILES.items()}
+
+
 if __name__ == "__main__":
     for part in PARTS:
         part.write()
     for name, drawn in sweep_report.plots(sweep.read(SWEEP_RESULT.read_bytes())).items():
         (SWEEP_RESULT.parent / name).write_text(drawn)
+    for path, text in receivers().items():
+        path.write_text(text, encoding="utf-8")

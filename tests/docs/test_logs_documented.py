@@ -95,7 +95,7 @@ def test_the_lines_of_attempts_have_documented_names_and_fields(caplog: pytest.L
     with caplog.at_level(LogLevel.DEBUG.upper(), logger="relay"):
         listener = log_listener(tell=told.extend)
         listener(t.attempts_recorded([attempt(verdict=verdict) for verdict in verdicts], 0.0))
-        listener(t.DeliveriesAcked((AckFact(DELIVERY, RECEIPT, "billing", 1.0),)))
+        listener(t.DeliveriesAcked((AckFact(DELIVERY, RECEIPT, "acct_default", "billing", 1.0),)))
     assert {line.name for line in told} == set(ATTEMPT_EVENTS)
     assert {name for line in told for name in line.fields} <= set(FIELDS)
 

@@ -10,7 +10,7 @@ from tests.docs.tree import ROOT, SOURCE, project_files, project_texts
 
 MACHINE_PATH = re.compile(r"(?<![\w.~-])/(?:root|work|Users/\w+|home/(?!relay\b)\w+|tmp/\w+_jobs)/")
 REGISTRY = re.compile(r"pypi\.org|pythonhosted\.org|registry\.npmjs|https?://\S+/simple\b")
-LINK = re.compile(r"(?<!!)\[[^\]]*\]\(([^)\s]+)\)")
+LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
 HEADING = re.compile(r"^#+ +(.+)$", re.MULTILINE)
 FENCE = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 
@@ -80,6 +80,11 @@ def test_make_help_lists_every_target_that_is_meant_for_people() -> None:
 @pytest.mark.parametrize("document", DOCUMENTS, ids=lambda path: str(path.relative_to(ROOT)))
 def test_the_links_of_a_document_lead_somewhere(document: Path) -> None:
     assert _broken_links(document) == []
+
+
+def test_every_picture_is_shown_in_a_document() -> None:
+    shown = {(path.parent / target).resolve() for path in DOCUMENTS for target in LINK.findall(path.read_text())}
+    assert {path.resolve() for path in (ROOT / "docs" / "images").iterdir()} <= shown
 
 
 def test_every_file_that_the_package_reads_is_installed_with_it() -> None:

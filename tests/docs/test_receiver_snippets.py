@@ -13,9 +13,12 @@ import shutil
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from threading import Thread
+from typing import Any
 from uuid import UUID, uuid4
 
 import pytest
@@ -26,6 +29,7 @@ import svix.webhooks
 from relay.domain.endpoint import SignatureProfile
 from relay.domain.secret import Secret
 from relay.domain.signing import prepare
+from tests.docs import generated
 from tests.support.debian import unpacked
 from tests.support.npm import find_node, kept_folder
 from tests.support.pages import all_blocks, block
@@ -166,7 +170,6 @@ def cache(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
     return lambda name: kept_folder(name, request.config, tmp_path_factory)
 
 
-@pytest.mark.timeout(300)
 @pytest.mark.parametrize("language", RECEIVERS)
 def test_a_receiver_takes_what_relay_signs_and_nothing_else(language: str, tmp_path: Path, cache: Cache) -> None:
     page, beginning, command = RECEIVERS[language]
@@ -193,10 +196,50 @@ def test_a_receiver_takes_what_relay_signs_and_nothing_else(language: str, tmp_p
     assert answers == [(each.status, works) for each, works in zip(asked, works_of(asked), strict=True)]
 
 
+def test_the_console_shows_the_receivers_of_the_pages() -> None:
+    found = {path: path.read_text(encoding="utf-8") for path in generated.RECEIVERS.iterdir()}
+    assert found == generated.receivers(), f"run {generated.COMMAND}"
+
+
 def test_every_receiver_that_is_shown_is_tried() -> None:
     shown = {(each.page, each.language) for each in all_blocks() if "whsec_…" in each.text}
     names = {"py": "python", "rb": "ruby"}
-    assert shown == {(page, names.get(language, language)) for language, (page, _, _) in RECEIVERS.items()}
+    receivers = {(page, names.get(language, language)) for language, (page, _, _) in RECEIVERS.items()}
+    assert shown == {*receivers, ("docs/receivers.md", "sh")}
+
+
+@pytest.fixture
+def receiver() -> Iterator[str]:
+    """Where README's receiver listens, with the secret `OURS`."""
+    names: dict[str, Any] = {"work": len}
+    exec(block("README.md", "def receive").text.replace("whsec_…", OURS), names)  # noqa: S102 - a block of our own page
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            body = self.rfile.read(int(self.headers["Content-Length"]))
+            self.send_response(names["receive"](dict(self.headers), body))
+            self.end_headers()
+
+        def log_message(self, format: str, *args: object) -> None:  # noqa: A002 - the library's name
+            """Nothing: what it says belongs to no test."""
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        thread = Thread(target=server.serve_forever)
+        thread.start()
+        yield f"http://127.0.0.1:{server.server_port}/hook"
+        server.shutdown()
+        thread.join()
+
+
+@pytest.mark.requires_tool("curl", "openssl")
+@pytest.mark.parametrize(("secret", "status"), [(OURS, 204), (OTHERS, 401)])
+def test_a_delivery_that_is_made_by_hand_is_one(receiver: str, secret: str, status: int) -> None:
+    written = block("docs/receivers.md", "SECRET=").text
+    text = written.replace("whsec_…", secret).replace("http://127.0.0.1:9000/hook", receiver)
+    assert receiver in text
+    done = subprocess.run(["sh", "-euc", text], capture_output=True, text=True, timeout=RUN_SECONDS, check=False)
+    assert done.returncode == 0, done.stderr
+    assert done.stdout.split()[1] == str(status)
 
 
 def test_the_libraries_verify_by_the_lines_that_are_shown() -> None:

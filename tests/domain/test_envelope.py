@@ -30,6 +30,7 @@ def test_what_is_no_position_is_refused() -> None:
         "p07:0",
         "p07:01",
         "p07:-1",
+        "p07:9223372036854775808",
         "P07:1",
         "p07:1\n",
         "p07",

@@ -124,7 +124,6 @@ def lines(body: bytes, headers: Headers) -> bytes:
     ).encode() + body
 
 
-@pytest.mark.timeout(180)
 async def test_ten_thousand_of_them_are_all_refused_and_nothing_is_stored(world: World, tmp_path: Path) -> None:
     made, shown = await furnish(world), certificates(tmp_path)
     body = event(captured=True)

@@ -76,7 +76,7 @@ _ASKED: tuple[tuple[str, str, tuple[object, ...]], ...] = (
     ("measure_lateness", "lateness, each 5 s and per /readyz", (FIRST_LANE, LANES_AT_ONCE)),
     ("bury_removed", "the reaper, each 5 s", (500,)),
     ("next_due", "when to claim next", ([], [], [], 4, True, 256)),
-    ("list_endpoints", "a page of 50 endpoints", ("acct_1", uuid.UUID(int=(1 << 128) - 1), 51)),
+    ("list_endpoints", "a page of 50 endpoints", ("acct_1", uuid.UUID(int=(1 << 128) - 1), 51, None)),
     ("let_go_of_endpoint_secrets", "old secrets, each hour", (200, 3600.0)),
 )
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import subprocess
 import sys
 
@@ -35,14 +34,17 @@ def test_memory_that_was_never_looked_at_is_not_judged() -> None:
 
 
 def test_what_children_take_counts() -> None:
-    before = tree_mib(os.getpid())
+    """Below a shell of its own: below this process are the servers of other tests, which grow and shrink."""
     hold = "import sys; held = bytearray(b'x' * 60_000_000); print('holds', flush=True); sys.stdin.read()"
     with subprocess.Popen(
-        [sys.executable, "-c", hold], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0
+        ["/bin/sh", "-c", '"$@"; exit', "sh", sys.executable, "-c", hold],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        bufsize=0,
     ) as holding:
         assert holding.stdout is not None
         holding.stdout.readline()
-        assert tree_mib(os.getpid()) > before + 50
+        assert tree_mib(holding.pid) > 50
         assert holding.stdin is not None
         holding.stdin.close()
 

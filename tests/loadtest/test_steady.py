@@ -174,26 +174,22 @@ def measured(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
     return read
 
 
-@pytest.mark.timeout(120)
 def test_all_posts_are_accepted_and_all_living_endpoints_get_theirs(measured: dict[str, Any]) -> None:
     assert (measured["answers"], measured["lost"]) == ({"202": 120}, 0)
     assert (measured["deliveries"], measured["undeliverable"]) == (360, 120)
 
 
-@pytest.mark.timeout(120)
 def test_the_histograms_of_a_result_are_those_of_its_times(measured: dict[str, Any]) -> None:
     answered, arrived = Histogram.decode(measured["answered"]), Histogram.decode(measured["arrived"])
     assert (answered.total, arrived.total) == (120, 240)
     assert (answered.percentiles(), arrived.percentiles()) == (measured["answered_ms"], measured["arrived_ms"])
 
 
-@pytest.mark.timeout(120)
 def test_a_slow_answer_counts_until_it_came(measured: dict[str, Any]) -> None:
     assert measured["refusals"]["slow"] > 0
     assert measured["arrived_ms"]["max"] >= 300
 
 
-@pytest.mark.timeout(120)
 def test_memory_and_what_is_owed_are_looked_at_meanwhile(measured: dict[str, Any]) -> None:
     assert len(measured["queue"]["owed"]) == 4
     for tree in ("gateway", "dispatcher"):

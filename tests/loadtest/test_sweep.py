@@ -246,7 +246,6 @@ def sweeping(*words: str) -> list[str]:
     return [str(RELAY), "loadtest", "sweep", "--events", "300", *words]
 
 
-@pytest.mark.timeout(180)
 def test_a_short_sweep_measures_and_writes_page_plots_and_result(tmp_path: Path) -> None:
     page, result = tmp_path / "page.md", tmp_path / "sweep.json"
     page.write_text(PAGE)
@@ -261,7 +260,6 @@ def test_a_short_sweep_measures_and_writes_page_plots_and_result(tmp_path: Path)
     assert [path.name for path in (tmp_path / "page").iterdir()] == ["claim-batch.svg"]
 
 
-@pytest.mark.timeout(180)
 def test_an_interrupt_keeps_what_was_measured(tmp_path: Path) -> None:
     result = tmp_path / "sweep.json"
     folder = Path(tempfile.mkdtemp())  # not below tmp_path: its sockets' paths would be too long

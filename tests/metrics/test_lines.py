@@ -105,7 +105,7 @@ def test_a_dead_letter_has_no_line_where_only_errors_are_written(logger: logging
 
 
 def test_an_ack_by_a_call_of_its_own_has_a_line_of_the_same_name(logger: logging.Logger, kept: Kept) -> None:
-    log_listener(logger)(t.DeliveriesAcked((AckFact(DELIVERY, RECEIPT, "billing", 1.5),)))
+    log_listener(logger)(t.DeliveriesAcked((AckFact(DELIVERY, RECEIPT, "acct_default", "billing", 1.5),)))
     assert kept.told() == [("INFO", "delivery_acked")]
     fields = vars(kept.records[0])["fields"]
     assert (fields["delivery_id"], fields["total_ms"]) == (DELIVERY, 1500.0)

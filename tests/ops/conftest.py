@@ -13,7 +13,7 @@ import pytest
 from tests.support.database import Server
 from tests.support.installation import UNLIMITED, Installation, Service, add_endpoint, api, post
 from tests.support.programs import Programs
-from tests.support.prometheus import Prometheus, targets_of
+from tests.support.prometheus import Alert, Prometheus, targets_of
 from tests.support.receiver import Receiver
 from tests.system.conftest import (
     database_owner_dsn,
@@ -53,13 +53,15 @@ ONE_TRY = {"retry": {"max_attempts": 1, "base_seconds": 1, "max_seconds": 1, "wi
 @dataclass(frozen=True, slots=True)
 class Watched:
     """A Relay of two workers each that has delivered, failed, dead-lettered and refused, and the Prometheus that saw
-    it; `at` is the Unix time at which it had seen all, `environment` what commands are run in.
+    it; `at` is the Unix time at which it had seen all, `alerts` those of that time, `environment` what commands are
+    run in.
     """
 
     gateway: Service
     dispatcher: Service
     prometheus: Prometheus
     at: float
+    alerts: list[Alert]
     environment: Mapping[str, str]
 
 
@@ -80,7 +82,9 @@ def watched(
                 asyncio.run(prometheus.until_ready())
                 _have_a_day(gateway, receiver)
                 asyncio.run(_until_seen(prometheus))
-                yield Watched(gateway, dispatcher, prometheus, time.time(), installation.environment)
+                yield Watched(
+                    gateway, dispatcher, prometheus, time.time(), prometheus.alerts(), installation.environment
+                )
 
 
 def _have_a_day(gateway: Service, receiver: Receiver) -> None:
@@ -119,6 +123,7 @@ SEEN = (
     'sum(relay_breaker_open{consumer="down"}) == 1',
     "sum(relay_retries_scheduled_total) >= 1",
     'ALERTS{alertname="RelayNoRoute", alertstate="firing"}',
+    'ALERTS{alertname="RelayAddressRefused", alertstate="firing"}',
 )
 
 

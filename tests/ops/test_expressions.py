@@ -42,7 +42,7 @@ def test_what_happened_raises_its_alerts_and_no_others(watched: Watched) -> None
 
 
 def test_an_alert_names_the_consumer_and_says_where_to_read_on(watched: Watched) -> None:
-    (alert,) = watched.prometheus.alerts("RelayAddressRefused")
+    (alert,) = (each for each in watched.alerts if each.name == "RelayAddressRefused")
     assert (alert.labels["consumer"], alert.labels["severity"]) == ("inside", "warn")
     assert alert.annotations["summary"] == "inside points to an address that is refused"
     assert alert.annotations["runbook"] == "docs/operations.md#relayaddressrefused"

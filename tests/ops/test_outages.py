@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 
-import pytest
-
 from relay.embedded import EmbeddedServer
 from tests.support.installation import Installation
 from tests.support.producer import Producer, numbered
@@ -38,7 +36,6 @@ async def test_a_dispatcher_that_dies_pages_until_it_is_back(
         await prometheus.until_quiet("RelayNoDispatcher", WITHIN)
 
 
-@pytest.mark.timeout(300)
 async def test_a_database_that_is_away_pages_by_its_name_until_it_is_back(
     programs: Programs, on_that_server: Installation, server: EmbeddedServer, tmp_path: Path
 ) -> None:

@@ -17,6 +17,7 @@ from relay.sender.route import Routes
 from relay.sender.transfer import Transfer
 from relay.sender.wire import Wire
 from tests.sender.conftest import OPEN, open_descriptors, request, sending
+from tests.support.installation import eventually
 from tests.support.scripted_server import Peer, ScriptedServer
 
 
@@ -125,7 +126,11 @@ async def test_a_bug_while_closing_spares_the_others_and_leaves_nothing_open(mon
             assert [str(fault) for _, fault in here.faults] == ["a bug"]
             here.faults.clear()
     assert [(await each).error_class for each in futures] == [ErrorClass.CUT_SHORT] * 3
-    assert open_descriptors() <= before + 2, "the connections would be three"
+
+    async def is_let_go() -> bool:
+        return open_descriptors() <= before + 2  # the connections would be three
+
+    await eventually(is_let_go, 30.0, "closed descriptors; pycares closes its own on a thread")
 
 
 @pytest.mark.parametrize(("ca_file", "fault"), [(Path("/there/is/none"), NoAuthorities), (None, TypeError)])
@@ -135,11 +140,13 @@ async def test_a_sender_that_could_not_start_holds_nothing(
     once(monkeypatch, Resolver, "__init__")
     limits = SendLimits(ca_file=ca_file)
     gc.collect()
-    before = open_descriptors(), threading.active_count()
+    descriptors, threads = open_descriptors(), threading.active_count()
     sender: HttpSender[int] = HttpSender(policy=OPEN, limits=limits, clock=time.monotonic, deliver=lambda _: None)
     with pytest.raises(fault):
         await sender.start()
-    assert (open_descriptors(), threading.active_count()) == before
+    # what the resolver of an earlier test held may go meanwhile
+    assert open_descriptors() <= descriptors
+    assert threading.active_count() <= threads
     await sender.close(0.0)
 
 

@@ -17,7 +17,9 @@ FLOODS = [
     pytest.param(CHUNKED + b"1;", b"e" * 65536, id="an extension without end"),
     pytest.param(CHUNKED, b"1;" + b"e" * 65536 + b"\r\nx\r\n", id="an extension for every byte"),
 ]
-ENDLESS = SendLimits(framing_bytes=1 << 60)
+TURN_SECONDS = 100.0
+"""No bound but the test's own: who gets no turn waits for ever, and a slow machine is not to look like that."""
+ENDLESS = SendLimits(framing_bytes=1 << 60, connect_seconds=TURN_SECONDS, silence_seconds=TURN_SECONDS)
 TOTAL_SECONDS = 20.0
 
 
@@ -46,10 +48,10 @@ async def test_sockets_that_always_have_more_take_turns_with_the_others(
     monkeypatch.setattr(wire, "BUSY_SECONDS", -1.0)
     with ScriptedServer(flood) as flooding, ScriptedServer(answering(OK)) as healthy:
         async with sending(limits=ENDLESS, close_within=0.1) as here:
-            floods = here.begin(*[request(flooding.url(), seconds=TOTAL_SECONDS) for _ in range(6)])
+            floods = here.begin(*[request(flooding.url(), seconds=TURN_SECONDS) for _ in range(6)])
             await flooding.saw(lambda: len(flooding.requests) == 6)
             for _ in range(10):
-                facts = await here.post(healthy.url(), seconds=TOTAL_SECONDS)
+                facts = await here.post(healthy.url(), seconds=TURN_SECONDS)
                 assert facts.status_code == 200, facts
             assert not [each for each in floods if each.done()]
 

@@ -216,9 +216,11 @@ async def test_many_handshakes_at_once_leave_the_loop_its_turns(
             loop.call_soon(turn)
 
     with ScriptedServer(answering(OK), tls=context) as server, ScriptedDns(everything_is_here) as dns:
-        async with sending(limits=trusting, dns=dns.address) as here:
+        async with sending(
+            limits=replace(trusting, connect_seconds=60.0, silence_seconds=60.0), dns=dns.address
+        ) as here:
             loop.call_soon(turn)
-            facts = await here.send_all(*[request(server.url(host=A_NAME)) for _ in range(100)])
+            facts = await here.send_all(*[request(server.url(host=A_NAME), seconds=60.0) for _ in range(100)])
             done = True
     assert {each.status_code for each in facts} == {200}
     # each handshake is some milliseconds of work: others can be asked between any two of them

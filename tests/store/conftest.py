@@ -10,7 +10,7 @@ import pytest
 
 from relay.store.database import Database
 from relay.store.health import Health
-from tests.store.world import World
+from tests.store.world import World, only
 from tests.support.database import Server
 
 _numbers = count(1)
@@ -59,3 +59,10 @@ async def empty(empty_dsn: str) -> AsyncIterator[Database]:
     pool = await Database.connect(empty_dsn, name="relay-tests", size=4)
     yield pool
     await pool.close()
+
+
+@pytest.fixture
+async def still(database: Database) -> AsyncIterator[World]:
+    """A world whose clock stands still, for claims about seconds: inside one transaction `now()` does not move."""
+    async with database.kept_connection() as connection, connection.transaction():
+        yield World.over(only(connection))

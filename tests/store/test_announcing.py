@@ -27,7 +27,9 @@ async def announcers(database_dsn: str) -> AsyncIterator[list[Announcing]]:
 
 
 @pytest.fixture
-async def lead(announcers: list[Announcing]) -> AsyncIterator[Leadership]:
+async def lead(announcers: list[Announcing], monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Leadership]:
+    """A leader that may be silent for as long as a test takes to make its lanes."""
+    monkeypatch.setattr(announcing, "SILENT_SECONDS", 900.0)
     async with announcers[0].leading() as leadership:
         assert leadership is not None
         yield leadership

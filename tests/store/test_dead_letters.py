@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 from itertools import cycle, islice
@@ -11,6 +12,7 @@ import pytest
 
 from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.domain.endpoint import EndpointConfig
+from relay.store import dead_letters as module
 from relay.store.dead_letters import DEAD_NEWEST, DeadLetter, DeadLetters, DeadPlace
 from relay.store.filters import DeadLetterFilter, UnknownConsumer
 from tests.store.world import TENANT, World, attempt, event, new_id, of_type
@@ -96,6 +98,7 @@ FILTERS = [
     DeadLetterFilter(consumer="b", reason=DeadReason.EXHAUSTED),
     DeadLetterFilter(consumer="a", type="user.*"),
     DeadLetterFilter(since=datetime(2026, 9, 14, 9, 41, 7, 214_159, tzinfo=UTC)),
+    DeadLetterFilter(until=datetime(2026, 9, 14, 9, 41, 7, 214_160, tzinfo=UTC), type="invoice.*"),
 ]
 each_filter = pytest.mark.parametrize("wanted", FILTERS, ids=lambda each: str(each).removeprefix("DeadLetterFilter"))
 
@@ -111,8 +114,9 @@ async def expected(world: World, wanted: DeadLetterFilter, tenant: str = TENANT)
         "  and tenant = $1)"
         " select l.id from letters l where ($2::text is null or l.name = $2) and ($3::text is null or l.reason = $3)"
         " and ($4::text is null or l.type = $4 or ($4 like '%.*' and starts_with(l.type, rtrim($4, '*'))))"
-        " and ($5::timestamptz is null or l.dead_at >= $5) order by l.dead_at desc, l.id desc",
-        tenant, wanted.consumer, wanted.reason, wanted.type, wanted.since,
+        " and ($5::timestamptz is null or l.dead_at >= $5) and ($6::timestamptz is null or l.dead_at < $6)"
+        " order by l.dead_at desc, l.id desc",
+        tenant, wanted.consumer, wanted.reason, wanted.type, wanted.since, wanted.until,
     )  # fmt: skip # the arguments of one call
     return [row[0] for row in rows]
 
@@ -217,6 +221,91 @@ async def test_since_counts_to_the_microsecond_and_includes_it(world: World, let
     at = datetime(2026, 9, 14, 9, 41, 7, 214_159, tzinfo=UTC)
     assert len(await read(letters, DeadLetterFilter(since=at))) == 10
     assert await read(letters, DeadLetterFilter(since=at + timedelta(microseconds=1))) == []
+
+
+async def test_until_counts_to_the_microsecond_and_leaves_it_out(world: World, letters: DeadLetters) -> None:
+    await add_dead_letters(world, 10)
+    at = datetime(2026, 9, 14, 9, 41, 7, 214_159, tzinfo=UTC)
+    assert await read(letters, DeadLetterFilter(until=at)) == []
+    assert len(await read(letters, DeadLetterFilter(until=at + timedelta(microseconds=1)))) == 10
+
+
+async def test_a_receipts_dead_letters_are_read_in_pages_like_all_others(world: World, letters: DeadLetters) -> None:
+    lanes = [await world.add_endpoint() for _ in range(5)]
+    added = event(to=tuple(lanes))
+    await world.append(added, event(to=tuple(lanes)))
+    await bury(world, 10)
+    receipt = added.envelope.receipt_id
+    shown = await read(letters, DeadLetterFilter(receipt=receipt), limit=2)
+    assert {each.receipt_id for each in shown} == {receipt}
+    assert ids_of(shown) == [each for each in await expected(world, DeadLetterFilter()) if each in set(ids_of(shown))]
+    assert len(shown) == 5
+    refused = await read(letters, DeadLetterFilter(receipt=receipt, reason=DeadReason.REFUSED))
+    assert ids_of(refused) == [each.place.id for each in shown if each.reason is DeadReason.REFUSED]
+
+
+async def test_a_receipt_that_no_endpoint_wanted_is_its_own_dead_letter(world: World, letters: DeadLetters) -> None:
+    added = event()
+    await world.append(added, event())
+    (letter,) = await read(letters, DeadLetterFilter(receipt=added.envelope.receipt_id))
+    assert letter.reason is DeadReason.NO_ROUTE
+    assert await read(letters, DeadLetterFilter(receipt=added.envelope.receipt_id, reason=DeadReason.REFUSED)) == []
+
+
+async def test_the_groups_count_what_the_list_has(world: World, letters: DeadLetters, thousand: None) -> None:
+    groups = (await letters.groups(TENANT, limit=100)).groups
+    listed = Counter((each.consumer, each.reason) for each in await read(letters, DeadLetterFilter(), limit=100))
+    assert {(each.consumer, each.reason): each.count for each in groups} == listed
+    assert len(groups) == len(listed) == 7
+    assert not any(each.more for each in groups)
+
+
+async def test_a_group_spans_from_its_oldest_to_its_newest(world: World, letters: DeadLetters) -> None:
+    await add_dead_letters(world, 60)
+    await world.sql(
+        "update deliveries set dead_at = '2026-01-01'"
+        " where id = (select id from deliveries where status = 'dead' order by id limit 1)"
+    )
+    newest = datetime(2026, 9, 14, 9, 41, 7, 214_159, tzinfo=UTC)
+    groups = [each for each in (await letters.groups(TENANT, limit=100)).groups if each.endpoint_id]
+    assert {each.newest_at for each in groups} == {newest}
+    assert sorted({each.oldest_at for each in groups}) == [datetime(2026, 1, 1, tzinfo=UTC), newest]
+
+
+async def test_of_very_many_dead_letters_not_all_are_counted(
+    world: World, letters: DeadLetters, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(module, "MOST_COUNTED_OF_A_GROUP", 3)
+    await add_dead_letters(world, 100)
+    groups = (await letters.groups(TENANT, limit=100)).groups
+    assert {(each.count, each.more) for each in groups} == {(3, True)}
+
+
+async def test_a_page_of_groups_counts_no_more_than_one_with_few(
+    world: World, letters: DeadLetters, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(module, "MOST_COUNTED", 12)
+    await add_dead_letters(world, 100)
+    of_endpoints = [each for each in (await letters.groups(TENANT, limit=100)).groups if each.endpoint_id]
+    assert {(each.count, each.more) for each in of_endpoints} == {(2, True)}
+
+
+async def test_groups_are_of_one_tenant(world: World, letters: DeadLetters) -> None:
+    await world.add_tenant(OTHER, 1)
+    await add_dead_letters(world, 60, tenant=OTHER, partition=1)
+    assert (await letters.groups(TENANT, limit=100)).groups == ()
+
+
+async def test_what_was_discarded_or_sent_again_is_in_no_group(world: World, letters: DeadLetters) -> None:
+    await add_dead_letters(world, 10)
+    await world.sql(
+        "update deliveries set discarded_at = now() where id = (select id from deliveries order by id limit 1)"
+    )
+    await world.sql(
+        "update deliveries set status = 'pending', dead_reason = null"
+        " where id = (select id from deliveries order by id desc limit 1)"
+    )
+    assert sum(each.count for each in (await letters.groups(TENANT, limit=100)).groups) == 8
 
 
 async def test_a_name_that_no_endpoint_ever_had_is_refused(letters: DeadLetters) -> None:

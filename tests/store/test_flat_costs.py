@@ -2,7 +2,7 @@
 
 What is asked of a small database is asked of larger ones as well: one with twenty times as much due in as many lanes
 and 28 days behind, and one with ten thousand lanes. They may touch no more than the few levels more that their indexes
-have.
+have. Each test has copies of its own: rows that another one has written lie elsewhere and cost other blocks.
 """
 
 from __future__ import annotations
@@ -83,24 +83,22 @@ async def fill(dsn: str, size: Size) -> None:
         await past.attempts(database, day, size.each_day)
     async with database.connection() as connection:
         await bulk.owe(connection, size.due, lanes)
+        # that byte counts the events; those before it tell the time, and would choose other rows in each run
         await connection.execute(
             "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()"
-            " where status = 'pending' and get_byte(uuid_send(id), 5) % 5 = 0"
+            " where status = 'pending' and get_byte(uuid_send(id), 11) % 5 = 0"
         )
         await bulk.analyze(connection)
     await database.close()
 
 
 @pytest.fixture(scope="module")
-def dsns(database_server: Server) -> Iterator[dict[Size, str]]:
-    """A database of each size."""
-
-    async def make(size: Size) -> str:
-        dsn = await database_server.clone(TEMPLATE, size.name)
-        await fill(dsn, size)
-        return dsn
-
-    yield {size: asyncio.run(make(size)) for size in SIZES}
+def filled(database_server: Server) -> Iterator[Server]:
+    """A server with a database of each size, to be copied."""
+    for size in SIZES:
+        dsn = asyncio.run(database_server.clone(TEMPLATE, size.name))
+        asyncio.run(fill(dsn, size))
+    yield database_server
     for size in SIZES:
         asyncio.run(database_server.drop(size.name))
 
@@ -120,23 +118,23 @@ async def watching(dsn: str) -> AsyncIterator[Watched]:
 
 
 @pytest.fixture
-async def small(dsns: dict[Size, str]) -> AsyncIterator[Watched]:
+async def small(filled: Server) -> AsyncIterator[Watched]:
     """The small one."""
-    async with watching(dsns[SMALL]) as watched:
+    async with filled.copy_of(SMALL.name) as dsn, watching(dsn) as watched:
         yield watched
 
 
 @pytest.fixture
-async def deep(dsns: dict[Size, str]) -> AsyncIterator[Watched]:
+async def deep(filled: Server) -> AsyncIterator[Watched]:
     """The one with much due and much behind."""
-    async with watching(dsns[DEEP]) as watched:
+    async with filled.copy_of(DEEP.name) as dsn, watching(dsn) as watched:
         yield watched
 
 
 @pytest.fixture
-async def wide(dsns: dict[Size, str]) -> AsyncIterator[Watched]:
+async def wide(filled: Server) -> AsyncIterator[Watched]:
     """The one with many lanes."""
-    async with watching(dsns[WIDE]) as watched:
+    async with filled.copy_of(WIDE.name) as dsn, watching(dsn) as watched:
         yield watched
 
 

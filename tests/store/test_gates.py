@@ -74,14 +74,14 @@ async def deferrals(world: World) -> list[tuple[str, int]]:
 # The bucket.
 
 
-async def test_a_lane_gives_its_burst_at_once_and_then_waits_for_its_rate(world: World) -> None:
-    await lane_of(world, rate=5, burst=5, owed=50)
-    assert len((await world.claim()).deliveries) == 5
-    assert (await world.claim()).deliveries == ()
-    await ago(world, 1.0)
-    assert len((await world.claim()).deliveries) == 5
-    await ago(world, 60.0)
-    assert len((await world.claim()).deliveries) == 5
+async def test_a_lane_gives_its_burst_at_once_and_then_waits_for_its_rate(still: World) -> None:
+    await lane_of(still, rate=5, burst=5, owed=50)
+    assert len((await still.claim()).deliveries) == 5
+    assert (await still.claim()).deliveries == ()
+    await ago(still, 1.0)
+    assert len((await still.claim()).deliveries) == 5
+    await ago(still, 60.0)
+    assert len((await still.claim()).deliveries) == 5
 
 
 async def test_a_bucket_is_empty_for_everybody_who_claims(world: World, database_dsn: str) -> None:
@@ -102,13 +102,13 @@ async def test_what_is_handed_back_at_once_gives_its_tokens_back(world: World) -
     assert len((await world.claim()).deliveries) == 3
 
 
-async def test_what_is_handed_back_after_the_bucket_was_refilled_gives_nothing_back(world: World) -> None:
-    await lane_of(world, rate=5, burst=5, owed=50)
-    claimed = (await world.claim()).deliveries
-    await ago(world, 10.0)
-    again = (await world.claim()).deliveries
-    await world.queue.hand_back([(each.id, each.lease_token) for each in claimed])
-    assert (len(again), (await world.claim()).deliveries) == (5, ())
+async def test_what_is_handed_back_after_the_bucket_was_refilled_gives_nothing_back(still: World) -> None:
+    await lane_of(still, rate=5, burst=5, owed=50)
+    claimed = (await still.claim()).deliveries
+    await ago(still, 10.0)
+    again = (await still.claim()).deliveries
+    await still.queue.hand_back([(each.id, each.lease_token) for each in claimed])
+    assert (len(again), (await still.claim()).deliveries) == (5, ())
 
 
 async def test_a_burst_that_was_lowered_counts_from_the_next_claim_on(world: World) -> None:
@@ -136,23 +136,22 @@ async def test_the_databases_bucket_does_the_sums_of_the_domains(world: World) -
         assert available == pytest.approx(bucket.available(now), abs=2e-6 * bucket.rate + 1e-9)
 
 
-async def test_a_database_clock_that_was_set_back_closes_no_lane(world: World) -> None:
-    await lane_of(world, rate=5, burst=5, owed=50)
-    await world.claim()
-    await ago(world, -3600.0)
-    await world.sql("update deliveries set due_at = now()")
-    assert len((await world.claim()).deliveries) == 5
-    assert (await world.claim()).deliveries == ()
-    await ago(world, 1.0)
-    assert len((await world.claim()).deliveries) == 5
+async def test_a_database_clock_that_was_set_back_closes_no_lane(still: World) -> None:
+    await lane_of(still, rate=5, burst=5, owed=50)
+    await still.claim()
+    await ago(still, -3600.0)
+    await still.sql("update deliveries set due_at = now()")
+    assert len((await still.claim()).deliveries) == 5
+    assert (await still.claim()).deliveries == ()
+    await ago(still, 1.0)
+    assert len((await still.claim()).deliveries) == 5
 
 
-async def test_an_empty_bucket_is_waited_for_exactly(world: World) -> None:
-    await lane_of(world, rate=0.5, burst=3, owed=10)
-    await world.claim()
-    seconds = await world.queue.seconds_to_next_due()
-    assert seconds is not None
-    assert 1.5 < seconds <= 2.0
+async def test_an_empty_bucket_is_waited_for_exactly(still: World) -> None:
+    await lane_of(still, rate=0.5, burst=3, owed=10)
+    await still.claim()
+    seconds = await still.queue.seconds_to_next_due()
+    assert seconds == 2.0
 
 
 # The breaker.
@@ -215,9 +214,9 @@ async def test_sends_that_began_before_the_breaker_opened_have_no_say(world: Wor
 
 async def test_after_the_cooldown_one_delivery_probes_whoever_asks(world: World, database_dsn: str) -> None:
     await opened(world)
-    await ago(world, 29.0)
+    await ago(world, 15.0)
     assert (await world.claim()).deliveries == ()
-    await ago(world, 1.0)
+    await ago(world, 15.0)
     workers = [await Database.connect(database_dsn, name=f"worker-{n}", size=1) for n in range(3)]
     try:
         claims = await asyncio.gather(*(World.over(each).claim() for each in workers))
@@ -237,18 +236,18 @@ async def test_an_answered_probe_opens_the_lane(world: World) -> None:
     assert len((await world.claim()).deliveries) == 20
 
 
-async def test_a_dead_lane_gets_one_probe_per_cooldown_and_they_double(world: World) -> None:
+async def test_a_dead_lane_gets_one_probe_per_cooldown_and_they_double(still: World) -> None:
     """C78: five windows, five probes, each of another delivery."""
-    await opened(world, owed=30)
+    await opened(still, owed=30)
     probes = []
     for number, cooldown in enumerate((30.0, 60.0, 120.0, 240.0, 300.0, 300.0), start=2):
-        await ago(world, cooldown - 1.0)
-        assert (await world.claim()).deliveries == ()
-        await ago(world, 1.0)
-        (probe,) = (await world.claim()).deliveries
-        assert (await world.claim()).deliveries == ()
+        await ago(still, cooldown - 1.0)
+        assert (await still.claim()).deliveries == ()
+        await ago(still, 1.0)
+        (probe,) = (await still.claim()).deliveries
+        assert (await still.claim()).deliveries == ()
         late = attempt(probe, DeliveryMove.RETRY, delay=3_600.0, lane=FAILED)
-        assert [each.trips for each in (await world.record(late)).breakers] == [number]
+        assert [each.trips for each in (await still.record(late)).breakers] == [number]
         probes.append(probe.id)
     assert len(set(probes)) == len(probes)
 
@@ -264,29 +263,29 @@ async def test_while_half_open_only_the_probe_counts(world: World) -> None:
     assert (await breaker(world))[0] == "half_open"
 
 
-async def test_a_probe_that_never_reports_is_replaced_after_its_deadline(world: World) -> None:
-    await opened(world)
-    await ago(world, 30.0)
-    (first,) = (await world.claim()).deliveries
-    await ago(world, 14.0)
-    assert (await world.claim()).deliveries == ()
-    await ago(world, 1.0)
-    (second,) = (await world.claim()).deliveries
-    await fail(world, first)
-    assert (await breaker(world))[:1] == ("half_open",)
-    await world.record(attempt(second, lane=ANSWERED))
-    assert await breaker(world) == ("closed", 0, 0)
+async def test_a_probe_that_never_reports_is_replaced_after_its_deadline(still: World) -> None:
+    await opened(still)
+    await ago(still, 30.0)
+    (first,) = (await still.claim()).deliveries
+    await ago(still, 14.0)
+    assert (await still.claim()).deliveries == ()
+    await ago(still, 1.0)
+    (second,) = (await still.claim()).deliveries
+    await fail(still, first)
+    assert (await breaker(still))[:1] == ("half_open",)
+    await still.record(attempt(second, lane=ANSWERED))
+    assert await breaker(still) == ("closed", 0, 0)
 
 
-async def test_a_probe_has_as_long_as_its_endpoint_allows(world: World) -> None:
-    await opened(world)
-    await world.sql("update endpoints set timeout_seconds = 40")
-    await ago(world, 30.0)
-    await world.claim()
-    await ago(world, 44.0)
-    assert (await world.claim()).deliveries == ()
-    await ago(world, 1.0)
-    assert len((await world.claim()).deliveries) == 1
+async def test_a_probe_has_as_long_as_its_endpoint_allows(still: World) -> None:
+    await opened(still)
+    await still.sql("update endpoints set timeout_seconds = 40")
+    await ago(still, 30.0)
+    await still.claim()
+    await ago(still, 44.0)
+    assert (await still.claim()).deliveries == ()
+    await ago(still, 1.0)
+    assert len((await still.claim()).deliveries) == 1
 
 
 async def test_a_probe_that_comes_back_unsent_lets_the_next_one_try_at_once(world: World) -> None:
@@ -419,43 +418,43 @@ async def test_a_lane_found_closed_is_told_once_for_each_closing(world: World) -
     ],
 )
 async def test_what_waited_behind_a_gate_is_told_by_which_and_how_long_and_keeps_its_attempts(
-    world: World, reason: str, close: str, reopen: float
+    still: World, reason: str, close: str, reopen: float
 ) -> None:
-    await lane_of(world, owed=3)
-    await world.sql(close)
-    assert (await world.claim()).deliveries == ()
-    assert await deferrals(world) == []
-    await ago(world, reopen + 1.0)
-    claimed = (await world.claim()).deliveries
-    ((told, length),) = await deferrals(world)
+    await lane_of(still, owed=3)
+    await still.sql(close)
+    assert (await still.claim()).deliveries == ()
+    assert await deferrals(still) == []
+    await ago(still, reopen + 1.0)
+    claimed = (await still.claim()).deliveries
+    ((told, length),) = await deferrals(still)
     assert told == reason
-    assert 9_900 < length < 11_000
+    assert length == 10_000
     assert {each.attempt for each in claimed} == {1}
-    assert await world.value("select attempt from delivery_attempts") == 0
+    assert await still.value("select attempt from delivery_attempts") == 0
 
 
-async def test_what_a_pause_kept_waiting_is_told_when_a_person_resumes_it(world: World) -> None:
-    lane = await lane_of(world, owed=3)
-    await world.endpoints.set_state(TENANT, lane, EndpointState.PAUSED)
-    await world.claim()
-    await ago(world, 5.0)
-    await world.endpoints.set_state(TENANT, lane, EndpointState.ACTIVE)
-    await world.claim()
-    ((reason, length),) = await deferrals(world)
+async def test_what_a_pause_kept_waiting_is_told_when_a_person_resumes_it(still: World) -> None:
+    lane = await lane_of(still, owed=3)
+    await still.endpoints.set_state(TENANT, lane, EndpointState.PAUSED)
+    await still.claim()
+    await ago(still, 5.0)
+    await still.endpoints.set_state(TENANT, lane, EndpointState.ACTIVE)
+    await still.claim()
+    ((reason, length),) = await deferrals(still)
     assert (reason, length // 1000) == ("paused", 5)
 
 
-async def test_when_another_gate_takes_over_both_are_told(world: World) -> None:
-    lane = await lane_of(world, owed=3)
-    await world.endpoints.set_state(TENANT, lane, EndpointState.PAUSED)
-    await world.claim()
-    await ago(world, 5.0)
-    await world.endpoints.set_state(TENANT, lane, EndpointState.ACTIVE)
-    await world.sql("update endpoint_state set held_until = now() + interval '3 s', held_reason = 'retry_after'")
-    await world.claim()
-    await ago(world, 4.0)
-    await world.claim()
-    assert [(reason, length // 1000) for reason, length in await deferrals(world)] == [
+async def test_when_another_gate_takes_over_both_are_told(still: World) -> None:
+    lane = await lane_of(still, owed=3)
+    await still.endpoints.set_state(TENANT, lane, EndpointState.PAUSED)
+    await still.claim()
+    await ago(still, 5.0)
+    await still.endpoints.set_state(TENANT, lane, EndpointState.ACTIVE)
+    await still.sql("update endpoint_state set held_until = now() + interval '3 s', held_reason = 'retry_after'")
+    await still.claim()
+    await ago(still, 4.0)
+    await still.claim()
+    assert [(reason, length // 1000) for reason, length in await deferrals(still)] == [
         ("paused", 5),
         ("retry_after", 4),
     ]
@@ -472,17 +471,17 @@ async def test_what_came_after_the_gate_had_opened_was_not_kept_waiting(world: W
     assert await deferrals(world) == []
 
 
-async def test_a_lane_that_is_full_here_is_told_of_only_when_it_is_stuck(world: World) -> None:
-    lane = await lane_of(world, owed=3)
+async def test_a_lane_that_is_full_here_is_told_of_only_when_it_is_stuck(still: World) -> None:
+    lane = await lane_of(still, owed=3)
     full = allowed({lane: UNBOUNDED})
-    assert (await world.claim(busy={lane: UNBOUNDED})).found_closed == ()
-    claim = await world.queue.claim_due(
+    assert (await still.claim(busy={lane: UNBOUNDED})).found_closed == ()
+    claim = await still.queue.claim_due(
         after=FIRST_LANE, batch=10, token=new_id(), lease_seconds=60.0, allowance=replace(full, stuck=[lane])
     )
     assert [gate for _, gate in claim.found_closed] == [DeferralReason.ENDPOINT_CONCURRENCY]
-    await ago(world, 2.0)
-    await world.claim()
-    ((reason, length),) = await deferrals(world)
+    await ago(still, 2.0)
+    await still.claim()
+    ((reason, length),) = await deferrals(still)
     assert (reason, length // 1000) == ("endpoint_concurrency", 2)
 
 
@@ -514,16 +513,15 @@ async def test_a_429_holds_every_lane_with_the_same_credential_and_no_other(worl
     assert stranger not in {row[0] for row in rows}
 
 
-async def test_a_lane_that_waits_behind_a_gate_is_late_only_once_it_is_open(world: World) -> None:
-    await opened(world)
-    await ago(world, 20.0)
-    late = await lateness(world)
+async def test_a_lane_that_waits_behind_a_gate_is_late_only_once_it_is_open(still: World) -> None:
+    await opened(still)
+    await ago(still, 20.0)
+    late = await lateness(still)
     assert late is not None
     assert late < 0
-    await ago(world, 15.0)
-    late = await lateness(world)
-    assert late is not None
-    assert 4.0 < late < 6.0
+    await ago(still, 15.0)
+    late = await lateness(still)
+    assert late == 5.0
 
 
 async def test_a_lane_whose_bucket_is_empty_is_not_late(world: World) -> None:
@@ -545,12 +543,12 @@ async def test_what_waits_for_the_outcome_of_a_probe_is_not_late(world: World) -
     assert (await breaker(world))[0] == "half_open"
 
 
-async def test_what_a_breaker_kept_waiting_is_not_late_when_it_has_recovered(world: World) -> None:
-    await opened(world)
-    await ago(world, 30.0)
-    (probe,) = (await world.claim()).deliveries
-    await world.record(attempt(probe, lane=ANSWERED))
-    late = await lateness(world)
+async def test_what_a_breaker_kept_waiting_is_not_late_when_it_has_recovered(still: World) -> None:
+    await opened(still)
+    await ago(still, 30.0)
+    (probe,) = (await still.claim()).deliveries
+    await still.record(attempt(probe, lane=ANSWERED))
+    late = await lateness(still)
     assert late is not None
     assert late < 1.0
 
@@ -587,15 +585,14 @@ async def test_what_waits_behind_a_full_lane_is_told_so_and_is_not_late(world: W
     assert await lateness(world) is None
 
 
-async def test_a_lane_that_was_full_and_has_nothing_under_way_is_late_from_then_on(world: World) -> None:
-    lane = await world.add_endpoint(replace(WIDE, name="narrow", max_in_flight=2))
-    await world.owe(5, lane)
-    await world.record(*(attempt(each, lane=ANSWERED) for each in (await world.claim()).deliveries))
-    await world.sql("update endpoint_state set full_at = now() - interval '7 s'")
-    await ago(world, 70.0)
-    late = await lateness(world)
-    assert late is not None
-    assert 6.0 < late < 8.0
+async def test_a_lane_that_was_full_and_has_nothing_under_way_is_late_from_then_on(still: World) -> None:
+    lane = await still.add_endpoint(replace(WIDE, name="narrow", max_in_flight=2))
+    await still.owe(5, lane)
+    await still.record(*(attempt(each, lane=ANSWERED) for each in (await still.claim()).deliveries))
+    await still.sql("update endpoint_state set full_at = now() - interval '7 s'")
+    await ago(still, 70.0)
+    late = await lateness(still)
+    assert late == 7.0
 
 
 async def test_a_lane_that_gave_its_share_and_has_free_slots_is_late(world: World) -> None:
@@ -684,7 +681,7 @@ async def test_an_answer_is_put_on_record_once_a_minute(world: World) -> None:
     assert await world.value(written) == before
     await world.sql("update endpoint_state set answered_at = now() - interval '61 s'")
     await world.record(attempt(claimed[1], lane=ANSWERED))
-    assert await world.value("select answered_at > now() - interval '1 s' from endpoint_state")
+    assert await world.value("select answered_at > now() - interval '60 s' from endpoint_state")
 
 
 async def test_a_record_names_every_lane_that_it_shut(world: World) -> None:

@@ -20,6 +20,7 @@ from relay.domain.delivery import DeliveryMove
 from relay.domain.outcome import LaneNotice
 from relay.store import statements
 from relay.store.database import _SESSION, Connection
+from relay.store.dead_letters import LONG_AGO, DeadLetters
 from relay.store.queue import FIRST_LANE, UNBOUNDED
 from relay.store.statements import Statement
 from tests.store import bulk
@@ -35,9 +36,10 @@ DATABASE = "relay_plans"
 # What an insert counts on is a constraint, which no plan shows; nor does a plan of a call show what the function does.
 UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "owe_anew", "claim_request_key", "keep_verification"} | {
     "insert_key", "insert_source", "insert_tenant", "claim_signed_requests", "insert_audit_entry",
+    "add_commits", "add_acks", "add_up_dead_letters", "keep_oldest_open", "keep_commit_day",
 }  # fmt: skip
 CALLS = {"append_events", "record_outcomes", "void_events", "ack_deliveries", "ensure_partitions"} | {
-    "expire_dead_letters", "prune_journal_day", "sweep_pruned_day",
+    "expire_dead_letters", "prune_journal_day", "sweep_pruned_day", "group_dead_letters", "group_unrouted",
 }  # fmt: skip
 # Small by nature (one row per process, one row in all, all of it is wanted), or read once at a start: whether an index
 # is used does not matter.
@@ -63,6 +65,7 @@ SAMPLES = {
     "journal day": "(now() at time zone 'UTC')::date",
     "journal_day date": "(now() at time zone 'UTC')::date",
     "not before": "now() - interval '1 hour'",
+    "within seconds": "86400",
     "from day": "(now() at time zone 'UTC')::date",
 }
 
@@ -177,8 +180,8 @@ def plans(plans_dsn: str) -> dict[str, dict[str, Plan]]:
 
 
 @pytest.fixture(scope="module")
-def full_dsn(plans: dict[str, dict[str, Plan]], plans_dsn: str) -> str:
-    """The module's database when it is full: another worker may have collected the plans, on its own."""
+def full(plans: dict[str, dict[str, Plan]], plans_dsn: str) -> str:
+    """The name of the module's database when it is full: another worker may have collected the plans, on its own."""
 
     async def fill_if_empty() -> None:
         filler = await session(plans_dsn)
@@ -188,7 +191,14 @@ def full_dsn(plans: dict[str, dict[str, Plan]], plans_dsn: str) -> str:
         await filler.close()
 
     asyncio.run(fill_if_empty())
-    return plans_dsn
+    return DATABASE
+
+
+@pytest.fixture
+async def full_dsn(database_server: Server, full: str) -> AsyncIterator[str]:
+    """A copy of it for one test, so that what a statement touches does not depend on the tests before."""
+    async with database_server.copy_of(full) as dsn:
+        yield dsn
 
 
 moments = pytest.mark.parametrize(
@@ -322,6 +332,22 @@ async def test_the_gauges_of_the_queue_read_indexes_and_no_rows(watched: tuple[W
     assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < LANES * 20
 
 
+async def test_groups_of_dead_letters_are_counted_along_their_index(watched: tuple[World, list[str]]) -> None:
+    """Without statistics, all that is dead looked so little to the planner that it was read and sorted for each step;
+    with a million dead letters that took a minute."""
+    world, told = watched
+    await world.append(event())
+    told.clear()
+    groups = (await DeadLetters(world.database).groups("acct_default", limit=50)).groups
+    plan = executed(told)
+    assert sum(each.count for each in groups) >= 2_000
+    of_deliveries = {index for index in plan.indexes if index.startswith("deliveries")}
+    assert of_deliveries == {"deliveries_dead_group"}
+    assert {index for index in plan.indexes if index.startswith("receipts")} == {"receipts_unrouted"}
+    assert "Incremental Sort" not in "".join(told)
+    assert plan.read_whole.isdisjoint(BIG)
+
+
 def heap_fetches(node: dict[str, Any]) -> int:
     """How many rows were looked up although an index had what was asked for, or because it had not."""
     below = sum(heap_fetches(each) for each in node.get("Plans", ()))
@@ -341,6 +367,50 @@ async def test_a_claim_touches_few_rows_however_many_a_closed_lane_holds(watched
             near_the_end, 300, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, False, None,
         )  # fmt: skip # the arguments of one call
     top = json.loads(answer)[0]["Plan"]
-    # around the end it comes to lanes from which other tests have claimed
     assert 49 * 5 <= top["Actual Rows"] <= 300
     assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 300 * 40
+
+
+async def blocks_of(world: World, name: str, *arguments: object) -> int:
+    """How many blocks a statement touches once its session has run it before."""
+    explained = f"explain (analyze, buffers, format json) {statements.text(name)}"
+    await world.value(explained, *arguments)
+    answer = await world.value(explained, *arguments)
+    top = json.loads(answer)[0]["Plan"]
+    return int(top["Shared Hit Blocks"] + top["Shared Read Blocks"])
+
+
+async def test_recent_attempts_are_found_without_passing_what_waits(watched: tuple[World, list[str]]) -> None:
+    world, _ = watched
+    paused = await world.value("select array_agg(id) from endpoints where status = 'paused'")
+    assert await blocks_of(world, "recent_attempts", "acct_default", paused, 5, 5, 86_400.0, False) < 150
+
+
+async def test_a_look_at_the_end_of_the_journal_does_not_pass_the_whole_day(watched: tuple[World, list[str]]) -> None:
+    world, _ = watched
+    head = await world.value("select max(next_number) - 1 from journal_heads")
+    yesterday = await world.value("select current_date - 1")
+    assert await blocks_of(world, "follow_journal", "acct_default", head - 1, yesterday, 10_000, 500, None) < 100
+
+
+async def test_a_pick_of_every_type_looks_no_receipt_up(watched: tuple[World, list[str]]) -> None:
+    world, _ = watched
+    every, one = [
+        await blocks_of(
+            world,
+            "pick_dead_letters",
+            "acct_default",
+            LONG_AGO,
+            FIRST_LANE,
+            1_000,
+            1_000,
+            kind,
+            None,
+            True,
+            True,
+            [],
+            [],
+        )
+        for kind in (None, "no.such")
+    ]
+    assert one - every > 2 * 1_000

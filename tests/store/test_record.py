@@ -87,17 +87,17 @@ async def test_a_receipt_of_which_a_person_gave_up_a_part_closes_incomplete(worl
     assert (await world.record(attempt(acked))).closed == {receipt: ReceiptOutcome.CLOSED_INCOMPLETE}
 
 
-async def test_a_retry_is_due_after_its_delay_and_not_before(world: World) -> None:
-    await world.owe(1, await world.add_endpoint())
-    claimed = await world.claim_one()
-    await world.record(attempt(claimed, DeliveryMove.RETRY, delay=12.5, reason="server_error"))
-    row = await world.delivery(claimed.id)
-    wait = await world.value("select extract(epoch from due_at - now())::float from deliveries")
+async def test_a_retry_is_due_after_its_delay_and_not_before(still: World) -> None:
+    await still.owe(1, await still.add_endpoint())
+    claimed = await still.claim_one()
+    await still.record(attempt(claimed, DeliveryMove.RETRY, delay=12.5, reason="server_error"))
+    row = await still.delivery(claimed.id)
+    wait = await still.value("select extract(epoch from due_at - now())::float from deliveries")
     assert (row["status"], row["last_error"], row["lease_token"]) == (DeliveryStatus.PENDING, "server_error", None)
-    assert 11.5 < wait <= 12.5
-    assert (await world.claim()).deliveries == ()
-    await world.make_due_again()
-    assert (await world.claim_one()).attempt == 2
+    assert wait == 12.5
+    assert (await still.claim()).deliveries == ()
+    await still.make_due_again()
+    assert (await still.claim_one()).attempt == 2
 
 
 async def test_a_retried_delivery_keeps_its_receipt_open(world: World) -> None:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import os
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Coroutine
+from datetime import datetime
 from itertools import product
 from random import Random
 from uuid import UUID
@@ -180,6 +181,37 @@ async def test_two_redrives_of_one_receipt_send_it_again_once(world: World) -> N
         await task
     assert await world.value("select max(generation) from deliveries") == before + 1
     assert await world.value("select count(*) from deliveries where receipt_id = $1", scene.unrouted) == 1
+
+
+async def discard_before(world: World, until: datetime) -> None:
+    await perform(world, lambda redrive: redrive.discard_dead_letters(DeadLetterFilter(until=until)))
+
+
+async def redrive_before(world: World, until: datetime) -> None:
+    await perform(world, lambda redrive: redrive.redrive_dead_letters(DeadLetterFilter(until=until)))
+
+
+@pytest.mark.parametrize("bulk", [discard_before, redrive_before])
+async def test_a_bulk_change_leaves_alone_what_dies_once_more_while_it_waits(
+    world: World, bulk: Callable[[World, datetime], Coroutine[None, None, None]]
+) -> None:
+    """Somebody else sends it again, and it dies at once: that is after the moment that the bulk change is about."""
+    scene = await set_up(world)
+    until = await world.value("select clock_timestamp()")
+    (dead,) = await world.sql("select id from deliveries where status = 'dead' and discarded_at is null")
+    async with world.database.transaction() as connection:
+        inside = World.over(only(connection))
+        await redrive_receipt(inside, scene)
+        claimed = (await inside.claim()).deliveries
+        bury = DeliveryMove.BURY
+        await inside.record(*(attempt(each, bury, dead=DeadReason.EXHAUSTED) for each in claimed))
+        task = asyncio.create_task(bulk(world, until))
+        await world.until_blocked(task)
+    async with asyncio.timeout(20):
+        await task
+    row = await world.delivery(dead["id"])
+    assert (row["status"], row["generation"], row["discarded_at"]) == ("dead", 1, None)
+    await counts_are_true(world)
 
 
 async def test_a_late_outcome_of_the_generation_before_changes_nothing(world: World) -> None:

@@ -99,15 +99,30 @@ def test_a_statement_that_changes_many_deliveries_locks_them_in_an_order_or_skip
 
 def test_statements_that_serve_a_user_name_the_tenant() -> None:
     about_nobody = {"insert_secret", "bump_rules", "destinations", "longest_timeouts"}
-    about_nobody |= {"read_credentials", "bump_credentials", "is_open", "is_shared", "bump_schemas"}
+    about_nobody |= {"read_credentials", "bump_credentials", "is_open", "is_shared", "bump_schemas", "moment_of_change"}
     about_a_tenant_itself = {"insert_tenant", "list_tenants", "remove_tenant", "has_tenant", "set_strict_schemas"}
     about_a_tenant_itself |= {"lock_tenant", "hold_tenant"}
+    in_a_function_that_is_told = {"group_dead_letters", "group_unrouted"}
     after_what_was_found = {"delivery_attempts", "closed_receipts", "past_generations"}
-    files_for_users = ("endpoints", "receipts", "history", "dead_letters", "redrive", "request_keys", "credentials")
+    of_all_who_share_the_journal = {"add_commits", "recent_commits", "normal_commits", "processes_now"}
+    of_all_days = {"try_signal_days", "days_to_condense", "commits_between", "keep_commit_day", "forget_signals"}
+    of_all_days |= {"lately_removed_tenants"}
+    about_nobody |= of_all_who_share_the_journal | of_all_days
+    files_for_users = (
+        "signals",
+        "endpoints",
+        "endpoint_health",
+        "receipts",
+        "history",
+        "dead_letters",
+        "redrive",
+        "request_keys",
+        "credentials",
+    )
     for file in (f"{name}.sql" for name in (*files_for_users, "schemas", "audit")):
         text = files("relay.store").joinpath("sql", file).read_text(encoding="utf-8")
         nameless = {each.name for each in statements.parse(text) if not re.search(r"\btenant\b", each.text)}
-        assert nameless <= about_nobody | about_a_tenant_itself | after_what_was_found
+        assert nameless <= about_nobody | about_a_tenant_itself | in_a_function_that_is_told | after_what_was_found
 
 
 def test_no_sql_is_put_together_at_run_time() -> None:

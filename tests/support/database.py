@@ -9,7 +9,9 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import AsyncIterator, Iterator
+from contextlib import asynccontextmanager
 from dataclasses import dataclass
+from datetime import UTC, date, datetime
 from itertools import count
 from urllib.parse import urlsplit, urlunsplit
 
@@ -21,11 +23,14 @@ from relay.store.migrate import migrate
 from tests.support.postgres import RELAXED, throwaway_server
 from tests.support.run import is_in_memory
 
-_SETTINGS = {**RELAXED, "max_connections": "200", "min_wal_size": "32MB", "max_wal_size": "192MB"}
+# When autovacuum comes by is the clock's doing, and it changes plans and what a statement touches. A test that wants a
+# vacuum or statistics asks for them.
+_SETTINGS = {**RELAXED, "autovacuum": "off", "max_connections": "200", "min_wal_size": "32MB", "max_wal_size": "192MB"}
 TEMPLATE = "relay_template"
 """The migrated database that is cloned."""
 
 _numbers = count(1)
+_migrated_on: dict[Server, date] = {}
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,6 +65,16 @@ class Server:
         """Drop a database, whoever uses it."""
         await self.run(f"drop database {name} with (force)")
 
+    @asynccontextmanager
+    async def copy_of(self, template: str) -> AsyncIterator[str]:
+        """The address of a clone that is gone afterwards, with all that was written to it."""
+        name = f"relay_test_{os.getpid()}_{next(_numbers)}"
+        dsn = await self.clone(template, name)
+        try:
+            yield dsn
+        finally:
+            await self.run(f"drop database if exists {name} with (force)")
+
 
 @pytest.fixture(scope="session")
 def database_server() -> Iterator[Server]:
@@ -73,10 +88,18 @@ def database_server() -> Iterator[Server]:
 
 
 def _with_template(server: Server) -> Iterator[Server]:
-    asyncio.run(server.run(f"drop database if exists {TEMPLATE}"))
-    asyncio.run(server.run(f"create database {TEMPLATE}"))
-    asyncio.run(_migrate(server.dsn(TEMPLATE)))
+    asyncio.run(_have_todays_template(server))
     yield server
+
+
+async def _have_todays_template(server: Server) -> None:
+    """A migration makes the partitions around its day, so a run that passes midnight needs another."""
+    today = datetime.now(UTC).date()
+    if _migrated_on.get(server) != today:
+        await server.run(f"drop database if exists {TEMPLATE}")
+        await server.run(f"create database {TEMPLATE}")
+        await _migrate(server.dsn(TEMPLATE))
+        _migrated_on[server] = today
 
 
 async def _migrate(dsn: str) -> None:
@@ -90,9 +113,9 @@ async def _migrate(dsn: str) -> None:
 @pytest.fixture
 async def database_dsn(database_server: Server) -> AsyncIterator[str]:
     """The address of a fresh, migrated database for one test."""
-    name = f"relay_test_{os.getpid()}_{next(_numbers)}"
-    yield await database_server.clone(TEMPLATE, name)
-    await database_server.run(f"drop database if exists {name} with (force)")
+    await _have_todays_template(database_server)
+    async with database_server.copy_of(TEMPLATE) as dsn:
+        yield dsn
 
 
 @pytest.fixture

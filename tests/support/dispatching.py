@@ -36,6 +36,8 @@ from relay.store.journal import Addition, Journal
 from relay.store.queue import DEFAULT_GATES, Gates, Queue
 from relay.store.receipts import DeliveryView, Receipts, ReceiptView
 from relay.store.retention import Retention
+from relay.store.signal_days import SignalDays
+from relay.store.signals import Signals
 from relay.store.vault import Vault, new_key
 from relay.store.wakeups import WakeupListener, WakeupSender
 from relay.transports.chat import Platforms
@@ -182,6 +184,8 @@ class House:
                 Acks(records),
                 Health(records),
                 Retention(records),
+                Signals(records),
+                SignalDays(records),
                 WakeupListener(self.dsn, name="wake-ups"),
                 None if broker is None else Fleet(broker, Announcing(announces, gates)),
             ),

@@ -86,7 +86,8 @@ def _run_install(npm: Sequence[str], folder: Path, packages: Sequence[str]) -> s
         done = subprocess.run(
             [*npm, "install", *options, *packages],
             cwd=folder,
-            env={"PATH": os.defpath, **os.environ},  # npm is a script that looks for node on the PATH
+            # npm is a script that looks for node on the PATH; what node compiled, it would leave among temporary files
+            env={"PATH": os.defpath, **os.environ, "NODE_DISABLE_COMPILE_CACHE": "1"},
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,

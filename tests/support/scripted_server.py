@@ -1,7 +1,7 @@
 """A server on loopback that does, per connection, exactly what a test says: on the level of bytes, over TCP or TLS.
 
 A script is a function of one `Peer`, run in a thread of its own per connection; what it does wrong fails the test at
-the end. Everything a peer waits for has a deadline.
+the end. Everything a peer waits for has a deadline, but a connection may idle between requests until the server ends.
 """
 
 import asyncio
@@ -45,7 +45,12 @@ class Peer:
     def read_head(self) -> Received | None:
         """Read a request's head only; None if the client left. `body` is what came along with it."""
         while b"\r\n\r\n" not in self._unread:
-            data = self.socket.recv(65536)
+            try:
+                data = self.socket.recv(65536)
+            except TimeoutError:
+                if self._unread or self.server.stopping.is_set():
+                    raise
+                continue
             if not data:
                 return None
             self._unread += data

@@ -354,7 +354,8 @@ async def test_a_body_that_never_ends_is_refused_soon_after_the_limit(gateway: S
     """Case C149: the answer comes while the body goes on, and then the connection is closed."""
     head = f"{call} HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ntransfer-encoding: chunked\r\n\r\n"
     chunk = b"4000\r\n" + b" " * 0x4000 + b"\r\n"
-    most = 64 * 1024 * 1024
+    # a batch's limit, the 32 MiB that are read in vain, and socket buffers that Linux lets grow to 36 MiB
+    most = 128 * 1024 * 1024
     async with await Wire.connect(gateway.url) as wire:
         await wire.write(head.encode())
 

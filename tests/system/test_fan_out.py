@@ -46,5 +46,10 @@ async def test_a_thousand_acks_recorded_by_several_processes_close_a_receipt_onc
     )
     assert tuple(row) == (CONSUMERS, CONSUMERS, True)
     assert metrics(gateway)[CLOSED] + metrics(dispatcher)[CLOSED] == 1
-    assert await patient.value("select count(*) from delivery_attempts where not late") == CONSUMERS
+    # what the one receiver of a thousand did not answer in time is rightly sent again; nothing else is
+    answered = await patient.fetch(
+        "select count(*) filter (where status_code is not null) from delivery_attempts where not late"
+        " group by delivery_id"
+    )
+    assert (len(answered), max(row[0] for row in answered)) == (CONSUMERS, 1)
     assert metrics(dispatcher)["relay_leases_lost_total"] == 0

@@ -94,6 +94,8 @@ def fleet(
     """A fleet that runs, for all tests of the module; each leaves it as whole as it was."""
     with fresh_database(database_server, template_database) as dsn:
         settings = {f"RELAY_{name.upper()}": value for name, value in BRIEF_LEASE.items()}
+        # a receiver that is late for one second opens its breaker, and no claim here is about how long that rests
+        settings |= {"RELAY_BREAKER_COOLDOWN_SECS": "0.5", "RELAY_BREAKER_MAX_COOLDOWN_SECS": "1"}
         installation = Installation(tmp_path_factory.mktemp("fleet"), dsn, {**settings, **transport})
         for running in ended(installation, request):
             gateways = [running.gateway() for _ in range(GATEWAYS)]
@@ -145,17 +147,17 @@ async def test_the_queue_is_told_by_one_dispatcher_and_by_another_when_that_one_
     fleet: Fleet, receiver: Receiver
 ) -> None:
     await fleet.is_up()
-    waiting, gateway = 30, fleet.gateways[0]
+    waiting, gateway, before = 30, fleet.gateways[0], await fleet.delivered()
     endpoint = add_endpoint(gateway, receiver.url(), event_types=["waiting.here"])
     with api(gateway) as client:
         assert client.post(f"/v1/endpoints/{endpoint['id']}/pause").status_code == 200
     await fleet.producer().post(numbered(waiting, prefix="waiting", event_type="waiting.here"), DEADLINE)
-    sums: list[float] = []
 
     async def reporter(*others: Service) -> Service | None:
         """Whoever of these reports all that waits."""
         told = await asyncio.to_thread(lambda: [(service, metrics(service)[WAITING]) for service in others])
-        sums.append(sum(depth for _, depth in told))
+        # how deep is not claimed: the last measurement may be of a part of the posts, or of the test before
+        assert sum(depth > 0 for _, depth in told) <= 1, "no row is ever told twice"
         return next((service for service, depth in told if depth == waiting), None)
 
     first = await eventually(lambda: reporter(*fleet.dispatchers), DEADLINE, "somebody reports what waits")
@@ -166,10 +168,10 @@ async def test_the_queue_is_told_by_one_dispatcher_and_by_another_when_that_one_
     first.start()
     await fleet.is_up()
     assert await reporter(*fleet.dispatchers) is second, "who comes back takes nothing over"
-    assert set(sums) <= {0.0, waiting}, "no row was ever told twice"
     with api(gateway) as client:
         assert client.post(f"/v1/endpoints/{endpoint['id']}/resume").status_code == 200
     await receiver.arrive(waiting, DEADLINE)
+    await fleet.all_delivered(before + waiting)
 
 
 @dataclass(slots=True)

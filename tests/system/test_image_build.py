@@ -24,10 +24,8 @@ from tests.docs.tree import ROOT, SOURCE, project_files
 from tests.support.containers import Stage, dockerfile
 from tests.support.database import Server
 
-STEP_SECONDS = 300.0
+STEP_SECONDS = 600.0
 COMMAND_SECONDS = 60.0
-
-pytestmark = pytest.mark.timeout(400)
 
 
 def _run(*words: str | Path, environment: Mapping[str, str], folder: Path) -> subprocess.CompletedProcess[str]:

@@ -10,6 +10,7 @@ import json
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager
+from html import unescape
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -247,6 +248,18 @@ def read_everything(reader: Reader, receipt: dict[str, Any], endpoints: list[dic
         reader.call("GET", f"/v1/endpoints/{endpoint['id']}")
         for delivery in reader.pages(f"/v1/endpoints/{endpoint['id']}/deliveries"):
             reader.call("GET", f"/v1/deliveries/{delivery['id']}")
+    read_console(reader, receipt, endpoints)
+
+
+def read_console(reader: Reader, receipt: dict[str, Any], endpoints: list[dict[str, Any]]) -> None:
+    """Every page at which there is something of these; what is escaped in them is read as a person reads it."""
+    pages = ["", "events", "endpoints", "dead-letters", "tail", "settings/audit", "settings/keys", "settings/sources"]
+    pages += [f"receipts/{receipt['receipt_id']}{part}" for part in ("", "/payload", "/redrive", "/discard")]
+    for endpoint in endpoints:
+        pages += [f"endpoints/{endpoint['id']}{part}" for part in ("", "/edit", "/rotate", "/test", "/remove")]
+    for page in pages:
+        reader.call("GET", f"/console/{page}")
+        reader.answers[-1] = unescape(reader.answers[-1])
 
 
 async def rows(installation: Installation) -> str:

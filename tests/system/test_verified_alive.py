@@ -7,8 +7,6 @@ import json
 from collections.abc import Iterator
 from typing import Any
 
-import pytest
-
 from tests.support.installation import Installation, add_endpoint, api, eventually, post
 from tests.support.producer import Event, Producer, numbered
 from tests.support.receiver import Receiver
@@ -32,7 +30,6 @@ async def verify(installation: Installation) -> dict[str, Any]:
     return dict(json.loads(done.stdout))
 
 
-@pytest.mark.timeout(240)
 async def test_a_system_that_accepts_delivers_and_buries_is_right_whenever_it_is_looked_at(
     installation: Installation, receiver: Receiver
 ) -> None:

@@ -26,7 +26,9 @@ DEEP = b'{"a":' * 60 + b"1" + b"}" * 60
 
 
 @pytest.fixture
-async def judge() -> AsyncIterator[Judge]:
+async def judge(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Judge]:
+    """One that is waited for, so that its processor time ends a question however little of a core it gets."""
+    monkeypatch.setattr(judging, "ANSWERING_SECONDS", 60.0)
     async with judging.judging() as made:
         yield made
 
@@ -172,11 +174,11 @@ async def test_a_judge_that_says_nothing_is_given_up_and_replaced(
     judge: Judge, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert await judge.look(TENANT, b"{}", b"1") == []
-    monkeypatch.setattr(judging, "ANSWERING_SECONDS", 0.05)
     os.kill(pid_of(judge), signal.SIGSTOP)
-    with pytest.raises(Refused):
-        await judge.look(TENANT, b"{}", b"1")
-    monkeypatch.undo()
+    with monkeypatch.context() as briefly:
+        briefly.setattr(judging, "ANSWERING_SECONDS", 0.05)
+        with pytest.raises(Refused):
+            await judge.look(TENANT, b"{}", b"1")
     assert await judge.look(TENANT, b"{}", b"1") == []
 
 

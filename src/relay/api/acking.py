@@ -89,7 +89,7 @@ class Acking:
 
 def _fact(ack: Ack) -> AckFact:
     seconds = ack.acked_at.timestamp() - ids.unix_ms(ack.receipt_id) / 1000
-    return AckFact(ack.delivery_id, ack.receipt_id, ack.consumer, seconds)
+    return AckFact(ack.delivery_id, ack.receipt_id, ack.tenant, ack.consumer, seconds)
 
 
 def _fail(group: Sequence[_Call], fault: Exception) -> None:

@@ -21,6 +21,7 @@ from relay.api import (
     audit,
     dead_letters,
     documentation,
+    endpoint_health,
     endpoints,
     health,
     keys,
@@ -28,6 +29,7 @@ from relay.api import (
     receipts,
     redrives,
     schemas,
+    signals,
     sources,
     tenants,
 )
@@ -37,6 +39,7 @@ from relay.api.confirmed import Confirmed
 from relay.api.deps import ApiDeps
 from relay.api.json_route import plain
 from relay.api.readiness import Readiness
+from relay.api.signal_looks import Looks
 from relay.api.waiting import Waiting
 from relay.store.faults import NoSuchTenant, StoreUnavailable
 from relay.web.credentials import ELSEWHERE
@@ -44,7 +47,22 @@ from relay.web.exchange import BodyReader
 from relay.web.problems import ErrorCode, FieldFault, Problem, invalid, pointer, refuse
 from relay.web.serving import Guard
 
-ROOMS = (endpoints, receipts, acks, dead_letters, redrives, schemas, sources, keys, tenants, audit, health, page)
+ROOMS = (
+    endpoints,
+    endpoint_health,
+    receipts,
+    acks,
+    dead_letters,
+    redrives,
+    signals,
+    schemas,
+    sources,
+    keys,
+    tenants,
+    audit,
+    health,
+    page,
+)
 """What has the routes, in the order of the description."""
 
 logger = logging.getLogger(__name__)
@@ -65,6 +83,7 @@ def create_api(deps: ApiDeps) -> FastAPI:
         late_seconds=deps.ready_late_seconds,
     )
     app.state.waiting = Waiting(receipts=deps.receipts, ambient=deps.ambient, is_draining=deps.is_draining)
+    app.state.looks = Looks(deps.signals, deps.ambient)
     app.state.acking = Acking(acks=deps.acks, ambient=deps.ambient, emit=deps.emit)
     app.state.bodies = BodyReader(deps.max_body_bytes)
     app.add_exception_handler(RequestValidationError, _invalid)

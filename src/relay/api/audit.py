@@ -55,7 +55,9 @@ class AuditShown(BaseModel):
     actor: str = Field(description="The credential that asked for it.")
     actor_tenant: str = Field(description="The tenant that this credential is of.")
     action: AuditAction
-    subject: str | None = Field(description="The id of the changed thing; null for dead letters in bulk.")
+    subject: str | None = Field(
+        description="The id of the changed thing; null for dead letters in bulk, unless they are those of one receipt."
+    )
     name: str | None = Field(description="The name that it had.")
     changes: list[AuditChange]
     details: dict[str, Any] = Field(description="What else was said of it: what was given, asked for, or counted.")

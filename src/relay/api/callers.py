@@ -19,7 +19,7 @@ from relay.domain.signed import fingerprint
 from relay.domain.telemetry import Listener, RejectReason, RequestRefused
 from relay.store.faults import StoreUnavailable
 from relay.web.certificates import peer_in
-from relay.web.credentials import require
+from relay.web.credentials import SPOKEN_FOR, Caller, require
 from relay.web.exchange import BodyReader, Intake
 from relay.web.once import Once
 from relay.web.problems import ErrorCode, Problem, Refused
@@ -85,13 +85,17 @@ class Callers:
         """Whose a call is. Raises `Refused` where it is nobody's or may not be made."""
         intake: Intake = scope[Guard.INTAKE]
         try:
-            proven = await self._prover.prove_anew(peer_in(scope), _headers(scope), lambda: self._bodies.read(intake))
+            spoken_for: Caller | None = scope.get(SPOKEN_FOR)
+            proven = await self._prove(scope, intake) if spoken_for is None else Proven(spoken_for)
             require(proven.caller, right)
             if scope["method"] not in READING:
                 await self._once.take(proven, fingerprint(scope["path"], None, None))
             return proven
         except StoreUnavailable:
             raise Refused(UNAVAILABLE) from None
+
+    async def _prove(self, scope: Scope, intake: Intake) -> Proven:
+        return await self._prover.prove_anew(peer_in(scope), _headers(scope), lambda: self._bodies.read(intake))
 
 
 def _headers(scope: Scope) -> dict[bytes, bytes]:

@@ -11,11 +11,15 @@ from typing import Annotated
 from pydantic import BaseModel, ConfigDict, Field, field_validator
 
 from relay.api.fields import DeliveryText, EndpointText, Instant, ReceiptText, document_without_null, refuse_null
-from relay.api.filters import CONSUMER, TYPE, Consumer, TypePattern
+from relay.api.filters import CONSUMER, TYPE, Consumer, ReceiptGiven, TypePattern, receipt_given
 from relay.api.filters import Instant as InstantGiven
 from relay.domain.delivery import DeadReason
 from relay.domain.receipt import Boundary
 from relay.store.filters import DeadLetterFilter
+
+SINCE = "Dead since this instant (RFC 3339) or later."
+UNTIL = "Dead before this instant (RFC 3339)."
+OF_RECEIPT = "Of this receipt."
 
 USUAL_LIMIT = 1_000
 LARGEST_LIMIT = 10_000
@@ -29,7 +33,9 @@ class DeadLettersWanted(BaseModel):
     consumer: Consumer | None = Field(None, description=CONSUMER)
     reason: DeadReason | None = Field(None, description="Dead for this reason.")
     type: TypePattern | None = Field(None, description=TYPE)
-    since: InstantGiven | None = Field(None, description="Dead since this instant (RFC 3339) or later.")
+    since: InstantGiven | None = Field(None, description=SINCE)
+    until: InstantGiven | None = Field(None, description=UNTIL)
+    receipt_id: ReceiptGiven | None = Field(None, description=OF_RECEIPT)
     dry_run: Annotated[bool, Field(strict=True)] = Field(False, description="Only count them.")
     limit: Annotated[int, Field(strict=True, ge=1, le=LARGEST_LIMIT)] = Field(
         USUAL_LIMIT, description="How many one call is about, at most; the answer's `more` tells whether to call again."
@@ -39,14 +45,21 @@ class DeadLettersWanted(BaseModel):
         None, description="Where an earlier call with this filter ended: its `next_cursor`."
     )
 
-    @field_validator("consumer", "reason", "type", "since", "cursor", mode="before")
+    @field_validator("consumer", "reason", "type", "since", "until", "receipt_id", "cursor", mode="before")
     @classmethod
     def _not_null(cls, value: object) -> object:
         return refuse_null(value)
 
     def filter(self) -> DeadLetterFilter:
         """The filter as the store takes it."""
-        return DeadLetterFilter(consumer=self.consumer, reason=self.reason, type=self.type, since=self.since)
+        return DeadLetterFilter(
+            consumer=self.consumer,
+            reason=self.reason,
+            type=self.type,
+            since=self.since,
+            until=self.until,
+            receipt=receipt_given(self.receipt_id),
+        )
 
 
 class DeadLettersCounted(BaseModel):
@@ -56,6 +69,7 @@ class DeadLettersCounted(BaseModel):
     count: int
     more: bool
     next_cursor: str | None = Field(description="Where the next call goes on, as its `cursor`.")
+    as_of: Instant = Field(description="When that was, as an `until` for the calls that go on: what died by then.")
 
 
 class DeadLetterShown(BaseModel):
@@ -80,3 +94,24 @@ class DeadLetterPage(BaseModel):
 
     data: list[DeadLetterShown]
     next_cursor: str | None
+
+
+class DeadGroupShown(BaseModel):
+    """The dead letters of one endpoint and reason. What no endpoint wanted (`no_route`) is one group without either."""
+
+    endpoint_id: EndpointText | None
+    consumer: str | None
+    removed: bool = Field(description="Whether the endpoint was removed: nothing can be sent there again.")
+    reason: DeadReason
+    count: int
+    more: bool = Field(description="Whether there are more than `count`: of very many, not all are counted.")
+    oldest_at: Instant
+    newest_at: Instant
+
+
+class DeadGroupPage(BaseModel):
+    """A page of groups, in the order of their endpoints' making."""
+
+    data: list[DeadGroupShown]
+    next_cursor: str | None
+    as_of: Instant

@@ -1,25 +1,43 @@
-"""The list of dead letters.
+"""The list of dead letters, and their groups.
 
-Owns the route. A place in the list is an instant and an id, for many die at the same moment. Invariant: a bulk call and
-the list mean the same by one filter.
+Owns the routes. A place in the list is an instant and an id, for many die at the same moment. Invariant: a bulk call
+and the list mean the same by one filter.
 """
 
 from __future__ import annotations
 
 from typing import Annotated
+from uuid import UUID
 
 from fastapi import APIRouter, Depends, Query
 
-from relay.api.dead_letter_models import DeadLetterPage, DeadLetterShown
+from relay.api.dead_letter_models import (
+    OF_RECEIPT,
+    SINCE,
+    UNTIL,
+    DeadGroupPage,
+    DeadGroupShown,
+    DeadLetterPage,
+    DeadLetterShown,
+)
 from relay.api.deps import Deps, Tenant
 from relay.api.documentation import operation_id
-from relay.api.filters import CONSUMER, TYPE, Consumer, Instant, TypePattern, known_consumer
+from relay.api.filters import (
+    CONSUMER,
+    TYPE,
+    Consumer,
+    Instant,
+    ReceiptGiven,
+    TypePattern,
+    known_consumer,
+    receipt_given,
+)
 from relay.api.problem_documentation import LISTED, problems
 from relay.api.requests import Cursor, Limit, only_known_parameters
 from relay.domain import ids
 from relay.domain.delivery import DeadReason
 from relay.domain.receipt import Boundary
-from relay.store.dead_letters import DEAD_NEWEST, DeadLetter, DeadPlace
+from relay.store.dead_letters import DEAD_NEWEST, FIRST_GROUP, DeadGroup, DeadLetter, DeadPlace, GroupPlace
 from relay.store.filters import DeadLetterFilter
 from relay.web import instants, paging
 
@@ -30,17 +48,23 @@ BY_DEATH = paging.by_instant(DeadPlace)
 
 def listing_of(name: str, wanted: DeadLetterFilter) -> paging.Listing[DeadPlace]:
     """What cursors of that list and filter are made and read by."""
-    since = None if wanted.since is None else wanted.since.isoformat()
-    return paging.Listing(name, BY_DEATH, (wanted.consumer, wanted.reason, wanted.type, since))
+    since, until = (None if each is None else each.isoformat() for each in (wanted.since, wanted.until))
+    receipt = None if wanted.receipt is None else str(wanted.receipt)
+    return paging.Listing(name, BY_DEATH, (wanted.consumer, wanted.reason, wanted.type, since, until, receipt))
 
 
 def _filter(
     consumer: Annotated[Consumer | None, Query(description=f"Owed to this endpoint. {CONSUMER}")] = None,
     reason: Annotated[DeadReason | None, Query(description="Dead for this reason.")] = None,
     event_type: Annotated[TypePattern | None, Query(alias="type", description=TYPE)] = None,
-    since: Annotated[Instant | None, Query(description="Dead since this instant (RFC 3339) or later.")] = None,
+    since: Annotated[Instant | None, Query(description=SINCE)] = None,
+    until: Annotated[Instant | None, Query(description=UNTIL)] = None,
+    receipt_id: Annotated[ReceiptGiven | None, Query(description=OF_RECEIPT)] = None,
 ) -> DeadLetterFilter:
-    return DeadLetterFilter(consumer=consumer, reason=reason, type=event_type, since=since)
+    receipt = receipt_given(receipt_id)
+    return DeadLetterFilter(
+        consumer=consumer, reason=reason, type=event_type, since=since, until=until, receipt=receipt
+    )
 
 
 @router.get("/dead-letters", responses=problems(*LISTED), dependencies=[Depends(only_known_parameters)])
@@ -59,6 +83,49 @@ async def list_dead_letters(
     return DeadLetterPage(
         data=[_shown(letter) for letter in page.items],
         next_cursor=None if page.next is None else listing.write_cursor(page.next),
+    )
+
+
+@router.get("/dead-letters/groups", responses=problems(*LISTED), dependencies=[Depends(only_known_parameters)])
+async def group_dead_letters(
+    deps: Deps, tenant: Tenant, limit: Limit = paging.DEFAULT_LIMIT, cursor: Cursor = None
+) -> DeadGroupPage:
+    """Count what waits for a person by consumer and reason, up to 10,000 in all, which the groups of a page share."""
+    after = FIRST_GROUP if cursor is None else _GROUPS.read_cursor(cursor)
+    page = await deps.dead_letters.groups(tenant, after=after, limit=limit)
+    return DeadGroupPage(
+        data=[_group(each) for each in page.groups],
+        next_cursor=None if page.next is None else _GROUPS.write_cursor(page.next),
+        as_of=instants.write(page.as_of),
+    )
+
+
+_REASONS = tuple(DeadReason)
+
+
+def _write_place(place: GroupPlace) -> bytes:
+    return bytes([_REASONS.index(DeadReason(place.reason))]) + place.endpoint.bytes
+
+
+def _read_place(raw: bytes) -> GroupPlace:
+    if not raw or raw[0] >= len(_REASONS):
+        raise ValueError("no such place")
+    return GroupPlace(UUID(bytes=raw[1:]), _REASONS[raw[0]])
+
+
+_GROUPS = paging.Listing("groups of dead letters", paging.Places(_write_place, _read_place))
+
+
+def _group(group: DeadGroup) -> DeadGroupShown:
+    return DeadGroupShown(
+        endpoint_id=ids.write(ids.ENDPOINT, group.endpoint_id) if group.endpoint_id else None,
+        consumer=group.consumer,
+        removed=group.is_removed,
+        reason=group.reason,
+        count=group.count,
+        more=group.more,
+        oldest_at=instants.write(group.oldest_at),
+        newest_at=instants.write(group.newest_at),
     )
 
 

@@ -22,6 +22,7 @@ from relay.store.acks import Acks
 from relay.store.audit import Audit
 from relay.store.barrier import Barrier
 from relay.store.dead_letters import DeadLetters
+from relay.store.endpoint_health import EndpointsHealth
 from relay.store.endpoints import Destinations, Endpoints
 from relay.store.health import Health
 from relay.store.history import History
@@ -30,6 +31,7 @@ from relay.store.queue import Queue
 from relay.store.receipts import Receipts
 from relay.store.redrive import Redrives
 from relay.store.schemas import Schemas
+from relay.store.signals import Signals
 from relay.transports.chat import Platforms
 from relay.web.answers import Answer
 from relay.web.credentials import Caller
@@ -63,6 +65,7 @@ class ApiDeps:
     """
 
     endpoints: Endpoints
+    endpoints_health: EndpointsHealth
     destinations: Destinations
     receipts: Receipts
     history: History
@@ -71,6 +74,7 @@ class ApiDeps:
     acks: Acks
     audit: Audit
     queue: Queue
+    signals: Signals
     schemas: Schemas
     judge: Judge
     issuer: Issuer

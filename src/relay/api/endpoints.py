@@ -7,12 +7,13 @@ and that of its rotation.
 from __future__ import annotations
 
 import logging
+from collections.abc import Sequence
 from typing import Annotated
 
 from fastapi import APIRouter, Depends, Query, Response
 from starlette.background import BackgroundTask
 
-from relay.api.deps import By, Calling, Deps, Tenant, new_id
+from relay.api.deps import ApiDeps, By, Calling, Deps, Tenant, new_id
 from relay.api.documentation import operation_id
 from relay.api.endpoint_models import (
     EndpointChange,
@@ -27,6 +28,7 @@ from relay.api.endpoint_models import (
 from relay.api.endpoint_rules import check_change, check_profile, read_change, read_new, read_rotation, read_secret
 from relay.api.ingest_documentation import ACCEPTED
 from relay.api.json_route import JsonRoute
+from relay.api.preconditions import TAGGED, IfMatch, changed_meanwhile, tag
 from relay.api.problem_documentation import LISTED, problems
 from relay.api.receipt_models import DeliveryPage, Status
 from relay.api.receipt_views import list_delivery
@@ -37,7 +39,7 @@ from relay.domain.endpoint import Destination, Endpoint, EndpointState, Transpor
 from relay.domain.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.domain.telemetry import DeadLettered, Listener
 from relay.store.endpoints import NEWEST
-from relay.store.faults import NameTaken, StoreUnavailable
+from relay.store.faults import EndpointChanged, NameTaken, StoreUnavailable
 from relay.store.queue import Queue
 from relay.web import instants, paging
 from relay.web.problems import ErrorCode, FieldFault, Refused, invalid, pointer
@@ -49,7 +51,8 @@ router = APIRouter(
     generate_unique_id_function=operation_id,
 )
 
-LISTING = paging.Listing("endpoints", paging.BY_ID)
+OnlyState = Annotated[EndpointState | None, Query(description="Endpoints in this state alone.")]
+"""The filter of a list of endpoints."""
 
 logger = logging.getLogger(__name__)
 
@@ -68,12 +71,13 @@ _BODY = (
     ErrorCode.INVALID,
     ErrorCode.URL_REFUSED,
 )
-_ROTATION = problems(ErrorCode.NOT_FOUND, *(code for code in _BODY if code is not ErrorCode.URL_REFUSED))
+_CONDITIONAL = (ErrorCode.NOT_FOUND, ErrorCode.PRECONDITION_FAILED, *_BODY)
+_ROTATION = problems(*(code for code in _CONDITIONAL if code is not ErrorCode.URL_REFUSED))
 
 _NO_SECRET = SecretGiven()
 
 
-@router.post("", status_code=201, responses=problems(*_BODY))
+@router.post("", status_code=201, responses={201: TAGGED, **problems(*_BODY)})
 async def create_endpoint(
     wanted: EndpointNew, deps: Deps, tenant: Tenant, author: By, response: Response
 ) -> EndpointCreated:
@@ -93,25 +97,28 @@ async def create_endpoint(
                 raise _name_taken() from None
         else:
             response.headers["location"] = f"/v1/endpoints/{ids.write(ids.ENDPOINT, endpoint.id)}"
+            tag(response, endpoint.revision)
             return created(endpoint, secret.expose())
     raise AssertionError("the last try returns or raises")
 
 
 @router.get("", responses=problems(*LISTED), dependencies=[Depends(only_known_parameters)])
 async def list_endpoints(
-    deps: Deps, tenant: Tenant, limit: Limit = paging.DEFAULT_LIMIT, cursor: Cursor = None
+    deps: Deps,
+    tenant: Tenant,
+    state: OnlyState = None,
+    limit: Limit = paging.DEFAULT_LIMIT,
+    cursor: Cursor = None,
 ) -> EndpointPage:
     """List the endpoints, newest first."""
-    before = NEWEST if cursor is None else LISTING.read_cursor(cursor)
-    rows = await deps.endpoints.list(tenant, before=before, limit=limit + 1)
-    shown, following = LISTING.page(rows, limit, lambda endpoint: endpoint.id)
-    return EndpointPage(data=[EndpointShown.of(endpoint) for endpoint in shown], next_cursor=following)
+    endpoints, following = await page_of_endpoints(deps, tenant, state, limit, cursor)
+    return EndpointPage(data=[EndpointShown.of(endpoint) for endpoint in endpoints], next_cursor=following)
 
 
-@router.get("/{id}", responses=_UNKNOWN)
-async def get_endpoint(endpoint_id: EndpointId, deps: Deps, tenant: Tenant) -> EndpointShown:
+@router.get("/{id}", responses={200: TAGGED, **_UNKNOWN})
+async def get_endpoint(endpoint_id: EndpointId, deps: Deps, tenant: Tenant, response: Response) -> EndpointShown:
     """Show an endpoint."""
-    return _shown(await deps.endpoints.get(tenant, endpoint_id))
+    return _shown(await deps.endpoints.get(tenant, endpoint_id), response)
 
 
 @router.get(
@@ -144,9 +151,15 @@ async def list_deliveries(
     )
 
 
-@router.patch("/{id}", responses=problems(ErrorCode.NOT_FOUND, *_BODY))
+@router.patch("/{id}", responses={200: TAGGED, **problems(*_CONDITIONAL)})
 async def change_endpoint(
-    endpoint_id: EndpointId, wanted: EndpointChange, deps: Deps, tenant: Tenant, author: By
+    endpoint_id: EndpointId,
+    wanted: EndpointChange,
+    deps: Deps,
+    tenant: Tenant,
+    author: By,
+    revisions: IfMatch,
+    response: Response,
 ) -> EndpointShown:
     """Change an endpoint. What is left out stays as it is."""
     check_change(deps, wanted)
@@ -162,14 +175,18 @@ async def change_endpoint(
         else:
             raise read
     if not wanted.model_fields_set:
-        return _shown(endpoint)
+        if revisions is not None and endpoint.revision not in revisions:
+            raise changed_meanwhile()
+        return _shown(endpoint, response)
     try:
-        changed = await deps.endpoints.by(author).update(tenant, endpoint_id, change)
+        changed = await deps.endpoints.by(author).update(tenant, endpoint_id, change, revisions=revisions)
+    except EndpointChanged:
+        raise changed_meanwhile() from None
     except NameTaken:
         raise _name_taken() from None
     # a wider limit lets out what waits for the narrower one
     deps.wake()
-    return _shown(changed)
+    return _shown(changed, response)
 
 
 @router.delete("/{id}", status_code=204, responses=_CHANGE)
@@ -180,22 +197,26 @@ async def remove_endpoint(endpoint_id: EndpointId, deps: Deps, tenant: Tenant, a
     return Response(status_code=204, background=BackgroundTask(_bury_removed, deps.queue, deps.emit))
 
 
-@router.post("/{id}/pause", responses=_CHANGE)
-async def pause_endpoint(endpoint_id: EndpointId, deps: Deps, tenant: Tenant, author: By) -> EndpointShown:
+@router.post("/{id}/pause", responses={200: TAGGED, **_CHANGE})
+async def pause_endpoint(
+    endpoint_id: EndpointId, deps: Deps, tenant: Tenant, author: By, response: Response
+) -> EndpointShown:
     """Pause an endpoint. Its deliveries are held until it is resumed; new events still match it.
 
     One that its own answer has disabled (a 410; a chat's 401, 403 or 404) stays disabled, with its reason: it is held
     already.
     """
-    return _shown(await deps.endpoints.by(author).set_state(tenant, endpoint_id, EndpointState.PAUSED))
+    return _shown(await deps.endpoints.by(author).set_state(tenant, endpoint_id, EndpointState.PAUSED), response)
 
 
-@router.post("/{id}/resume", responses=_CHANGE)
-async def resume_endpoint(endpoint_id: EndpointId, deps: Deps, tenant: Tenant, author: By) -> EndpointShown:
+@router.post("/{id}/resume", responses={200: TAGGED, **_CHANGE})
+async def resume_endpoint(
+    endpoint_id: EndpointId, deps: Deps, tenant: Tenant, author: By, response: Response
+) -> EndpointShown:
     """Resume an endpoint. Its deliveries go again, whether a person paused it or its own answer disabled it."""
     resumed = await deps.endpoints.by(author).set_state(tenant, endpoint_id, EndpointState.ACTIVE)
     deps.wake()
-    return _shown(resumed)
+    return _shown(resumed, response)
 
 
 @router.post(
@@ -216,9 +237,15 @@ async def send_test_event(endpoint_id: EndpointId, deps: Deps, caller: Calling) 
     return Response(answer.body, answer.status, media_type=answer.media_type.decode())
 
 
-@router.post("/{id}/rotate-secret", responses=_ROTATION)
+@router.post("/{id}/rotate-secret", responses={200: TAGGED, **_ROTATION})
 async def rotate_secret(
-    endpoint_id: EndpointId, deps: Deps, tenant: Tenant, author: By, given: SecretGiven = _NO_SECRET
+    endpoint_id: EndpointId,
+    deps: Deps,
+    tenant: Tenant,
+    author: By,
+    revisions: IfMatch,
+    response: Response,
+    given: SecretGiven = _NO_SECRET,
 ) -> SecretRotated:
     """Rotate an endpoint's secret. Until the old one expires, requests are signed with both.
 
@@ -230,20 +257,35 @@ async def rotate_secret(
         raise no_such("endpoint")
     token = read_rotation(endpoint, given)
     secret = token or new_secret(deps.ambient.entropy(SECRET_ENTROPY_BYTES))
-    endpoint = await deps.endpoints.by(author).rotate_secret(
-        tenant,
-        endpoint_id,
-        secret_id=new_id(deps),
-        secret=secret,
-        overlap_seconds=0.0 if token else deps.secret_overlap_seconds,
-    )
+    try:
+        endpoint = await deps.endpoints.by(author).rotate_secret(
+            tenant,
+            endpoint_id,
+            secret_id=new_id(deps),
+            secret=secret,
+            overlap_seconds=0.0 if token else deps.secret_overlap_seconds,
+            revisions=revisions,
+        )
+    except EndpointChanged:
+        raise changed_meanwhile() from None
     if endpoint is None:
         raise no_such("endpoint")
+    tag(response, endpoint.revision)
     return SecretRotated(
         id=ids.write(ids.ENDPOINT, endpoint.id),
         secret=secret.expose(),
         previous_secret_expires_at=instants.write_optional(endpoint.previous_secret_expires_at),
     )
+
+
+async def page_of_endpoints(
+    deps: ApiDeps, tenant: str, state: EndpointState | None, limit: int, cursor: str | None
+) -> tuple[Sequence[Endpoint], str | None]:
+    """The endpoints of a page, and the cursor of the next one. Raises `Refused`."""
+    listing = paging.Listing("endpoints", paging.BY_ID, (state,))
+    before = NEWEST if cursor is None else listing.read_cursor(cursor)
+    rows = await deps.endpoints.list(tenant, state=state, before=before, limit=limit + 1)
+    return listing.page(rows, limit, lambda endpoint: endpoint.id)
 
 
 async def _bury_removed(queue: Queue, emit: Listener) -> None:
@@ -256,9 +298,10 @@ async def _bury_removed(queue: Queue, emit: Listener) -> None:
         logger.warning("burial_left_to_dispatcher", extra={"fields": {"detail": str(fault)}})
 
 
-def _shown(endpoint: Endpoint | None) -> EndpointShown:
+def _shown(endpoint: Endpoint | None, response: Response) -> EndpointShown:
     if endpoint is None:
         raise no_such("endpoint")
+    tag(response, endpoint.revision)
     return EndpointShown.of(endpoint)
 
 

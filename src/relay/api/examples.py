@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from relay.api.endpoint_health_examples import HEALTH, HEALTH_LISTED
 from relay.api.fields import (
     A_DELIVERY,
     A_KEY,
@@ -79,6 +80,7 @@ _DELIVERED = {
     "last_error": None,
     "redriven_at": None,
     "discarded_at": None,
+    "endpoint_state": "active",
 }
 
 _RECEIPT = {
@@ -164,6 +166,17 @@ _PENDING = {
     "boundary": "B3",
     "redriven_at": "2026-11-30T10:00:00.000Z",
     "receipt_id": A_RECEIPT,
+}
+
+_DEAD_GROUP = {
+    "endpoint_id": AN_ENDPOINT,
+    "consumer": "ledger",
+    "removed": False,
+    "reason": "exhausted",
+    "count": 17,
+    "more": False,
+    "oldest_at": AN_INSTANT,
+    "newest_at": LATER,
 }
 
 _DEAD = {
@@ -262,6 +275,7 @@ BODIES: Mapping[str, Examples] = {
 """What is sent, by operation."""
 
 QUERIES: Mapping[str, Mapping[str, Any]] = {
+    "list_endpoint_health": {"state": "active"},
     "list_receipts": {"state": "open", "type": "invoice.*"},
     "list_deliveries": {"status": "dead"},
     "list_schemas": {"type": "invoice.refunded"},
@@ -270,6 +284,45 @@ QUERIES: Mapping[str, Mapping[str, Any]] = {
     "wait_for_receipt": {"timeout": 5},
 }
 """What a call is asked with, by operation."""
+
+_SIGNALS = {
+    "at": AN_INSTANT,
+    "commit_latency": {
+        "p99_seconds": 0.0082,
+        "events": 61240,
+        "normal": {"low": 0.0069, "high": 0.0118, "days": 30},
+        "marks": {"warn": 0.03, "page": 0.05},
+        "verdict": "normal",
+    },
+    "oldest_open_receipt": {
+        "seconds": 41.7,
+        "receipt_id": A_RECEIPT,
+        "normal": {"low": 0.0, "high": 86.0, "days": 30},
+        "marks": {"warn": 300.0, "page": 900.0},
+        "verdict": "normal",
+    },
+    "dead_letter_inflow": {
+        "data": [
+            {
+                "consumer": "ledger",
+                "letters": 7,
+                "reasons": {"exhausted": 7},
+                "normal": {"low": 0.0, "high": 1.0, "days": 30},
+                "verdict": "warn",
+            }
+        ],
+        "more": 0,
+        "marks": {"warn": 5.0, "page": 20.0},
+        "verdict": "warn",
+    },
+    "throughput": {"accepted_per_second": 204.1, "acked_per_second": 203.8},
+    "late_seconds": 0.0,
+    "depth": {"pending": 12, "in_flight": 9, "dead": 17, "counted_up_to": 10000},
+    "closed_lanes": {"breaker": {"lanes": 1, "first": [{"consumer": "ledger", "endpoint_id": AN_ENDPOINT}]}},
+    "open_breakers": [{"consumer": "ledger", "endpoint_id": AN_ENDPOINT}],
+    "open_breaker_count": 1,
+    "processes": {"gateways": 2, "dispatchers": 1},
+}
 
 ANSWERS: Mapping[str, Mapping[str, Examples]] = {
     "post_event": {"202": {JSON: _ACCEPTED}},
@@ -294,6 +347,8 @@ ANSWERS: Mapping[str, Mapping[str, Examples]] = {
     "create_endpoint": {"201": {JSON: {**_ENDPOINT, "secret": _SECRET}}},
     "list_endpoints": {"200": {JSON: _page(_ENDPOINT)}},
     "get_endpoint": {"200": {JSON: _ENDPOINT}},
+    "list_endpoint_health": {"200": {JSON: _page(HEALTH_LISTED)}},
+    "get_endpoint_health": {"200": {JSON: HEALTH}},
     "change_endpoint": {"200": {JSON: {**_ENDPOINT, "retry": {"preset": "patient"}, "updated_at": AN_INSTANT}}},
     "pause_endpoint": {"200": {JSON: {**_ENDPOINT, "state": "paused", "updated_at": AN_INSTANT}}},
     "resume_endpoint": {"200": {JSON: _ENDPOINT}},
@@ -330,6 +385,7 @@ ANSWERS: Mapping[str, Mapping[str, Examples]] = {
         }
     },
     "list_dead_letters": {"200": {JSON: _page(_DEAD)}},
+    "group_dead_letters": {"200": {JSON: {**_page(_DEAD_GROUP), "as_of": LATER}}},
     "redrive_receipt": {
         "202": {
             JSON: {
@@ -339,8 +395,12 @@ ANSWERS: Mapping[str, Mapping[str, Examples]] = {
         }
     },
     "redrive_delivery": {"202": {JSON: _PENDING}},
-    "redrive_dead_letters": {"202": {JSON: {"dry_run": False, "count": 17, "more": False, "next_cursor": None}}},
-    "discard_dead_letters": {"202": {JSON: {"dry_run": True, "count": 17, "more": False, "next_cursor": None}}},
+    "redrive_dead_letters": {
+        "202": {JSON: {"dry_run": False, "count": 17, "more": False, "next_cursor": None, "as_of": AN_INSTANT}}
+    },
+    "discard_dead_letters": {
+        "202": {JSON: {"dry_run": True, "count": 17, "more": False, "next_cursor": None, "as_of": AN_INSTANT}}
+    },
     "put_schema": {"201": {JSON: _SCHEMA_SHOWN}, "200": {JSON: _SCHEMA_SHOWN}},
     "get_schema": {"200": {"application/schema+json": _SCHEMA}},
     "list_schemas": {"200": {JSON: _page(_SCHEMA_SHOWN)}},
@@ -368,6 +428,7 @@ ANSWERS: Mapping[str, Mapping[str, Examples]] = {
     "create_tenant": {"201": {JSON: _TENANT}},
     "change_tenant": {"200": {JSON: {**_TENANT, "strict_schemas": True}}},
     "list_tenants": {"200": {JSON: _page(_TENANT)}},
+    "read_signals": {"200": {JSON: _SIGNALS}},
     "healthz": {"200": {JSON: {"status": "ok"}}},
     "readyz": {
         "200": {JSON: {"ready": True, "checks": _HEALTHY, "durability": {"confirmed": 1, "of": 1}}},

@@ -11,12 +11,14 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from datetime import UTC, datetime
 from typing import Annotated, Literal
+from uuid import UUID
 
 from fastapi import Depends, Query
 from pydantic import AfterValidator, BeforeValidator, Field
 
 from relay.api.deps import ApiDeps
-from relay.api.fields import AN_INSTANT
+from relay.api.fields import A_RECEIPT, AN_INSTANT, id_form
+from relay.domain import ids
 from relay.domain.routing import check_pattern
 from relay.store.filters import ReceiptFilter, UnknownConsumer
 from relay.web.problems import ErrorCode, refuse
@@ -52,6 +54,11 @@ def _without_nul(text: str) -> str:
     return text
 
 
+def _receipt_id(text: str) -> str:
+    ids.parse(ids.RECEIPT, text)
+    return text
+
+
 Instant = Annotated[
     datetime, BeforeValidator(read_instant), Field(json_schema_extra={"format": "date-time", "examples": [AN_INSTANT]})
 ]
@@ -73,6 +80,9 @@ EventId = Annotated[
     AfterValidator(_without_nul),
     Field(json_schema_extra={"examples": ["invoice-4711-paid"]}),
 ]
+ReceiptGiven = Annotated[
+    str, Field(strict=True), AfterValidator(_receipt_id), Field(json_schema_extra=id_form(A_RECEIPT))
+]
 Words = Annotated[str, Field(min_length=1, max_length=LONGEST_WORDS), AfterValidator(_without_nul)]
 
 TYPE = "Events of this type: an exact type, `invoice.*` for all below, `*` for every type."
@@ -93,6 +103,11 @@ def _receipt_filter(
 
 WantedReceipts = Annotated[ReceiptFilter, Depends(_receipt_filter)]
 """The filter of a list of receipts."""
+
+
+def receipt_given(text: str | None) -> UUID | None:
+    """The receipt that a filter names."""
+    return None if text is None else ids.parse(ids.RECEIPT, text)
 
 
 @asynccontextmanager

@@ -25,6 +25,9 @@ from relay.domain.receipt import Boundary, ReceiptOutcome, TimelineWhat
 Status = Literal["pending", "in_flight", "delivered", "dead"]
 """What users see of a delivery's status."""
 
+EndpointNow = Literal["active", "paused", "disabled", "removed"]
+"""How a delivery's endpoint stands now, which says what a re-drive would come to."""
+
 
 class DeliveryShown(BaseModel):
     """An event owed to one endpoint."""
@@ -32,6 +35,7 @@ class DeliveryShown(BaseModel):
     id: DeliveryText
     endpoint_id: EndpointText
     consumer: str
+    endpoint_state: EndpointNow
     status: Status
     attempts: int = Field(description="How many were made, over all generations.")
     generation: int
@@ -164,7 +168,7 @@ class AckShown(BaseModel):
 
 class AttemptShown(BaseModel):
     """One try, or (`deferred`) one wait behind a closed gate, which has the number of the last try and is told when the
-    gate has opened. Times are in milliseconds."""
+    gate has opened. `at` is when it was handed to the network, `wait_ms` after its claim. Times are in milliseconds."""
 
     attempt: int
     generation: int
@@ -190,6 +194,7 @@ class DeliveryDetail(BaseModel):
     receipt_id: ReceiptText
     endpoint_id: EndpointText
     consumer: str
+    endpoint_state: EndpointNow
     status: Status
     attempt_count: int
     generation: int

@@ -105,6 +105,7 @@ def _shared(view: DeliveryView) -> dict[str, Any]:
         "id": str(view.id),
         "endpoint_id": ids.write(ids.ENDPOINT, view.endpoint_id),
         "consumer": view.consumer,
+        "endpoint_state": "removed" if view.endpoint_removed else view.endpoint_state.value,
         "status": view.status.value,
         "generation": view.generation,
         "acked_at": instants.write_optional(view.acked_at),
@@ -157,7 +158,7 @@ def _past(view: ReceiptView) -> Iterator[receipt.Moment]:
 
 def _routing(view: ReceiptView) -> Iterator[receipt.Moment]:
     """Routing is part of what was committed; what matched nothing then has its deliveries from a re-drive."""
-    if view.deliveries and view.routed_at is None:
+    if view.expected and view.routed_at is None:
         yield receipt.Moment(TimelineWhat.ROUTED, view.committed_at)
     elif view.routed_at is not None or view.reason is not None:
         yield receipt.Moment(TimelineWhat.DEAD_LETTERED, view.committed_at)

@@ -21,7 +21,7 @@ from relay.api.requests import Cursor, DeliveryId, Limit, ReceiptId, no_such, on
 from relay.api.waiting import Waiting
 from relay.domain import ids
 from relay.store.filters import ReceiptFilter
-from relay.store.history import NEWEST
+from relay.store.history import MOST_DELIVERIES, NEWEST
 from relay.web import paging
 from relay.web.exchange import Disconnected
 from relay.web.problems import ErrorCode
@@ -37,6 +37,10 @@ Timeout = Annotated[
     Query(ge=0, le=LONGEST_WAIT_SECONDS, allow_inf_nan=False, description="How many seconds to wait at most."),
 ]
 
+Deliveries = Annotated[
+    int, Query(ge=0, le=MOST_DELIVERIES, description="How many of its deliveries each receipt shows, at most.")
+]
+
 # whoever sent the payload chose its content type
 _AS_A_FILE = {
     "x-content-type-options": "nosniff",
@@ -46,7 +50,13 @@ _AS_A_FILE = {
 
 @router.get("/receipts", responses=problems(*LISTED), dependencies=[Depends(only_known_parameters)])
 async def list_receipts(
-    deps: Deps, tenant: Tenant, wanted: WantedReceipts, limit: Limit = paging.DEFAULT_LIMIT, cursor: Cursor = None
+    deps: Deps,
+    tenant: Tenant,
+    wanted: WantedReceipts,
+    *,
+    limit: Limit = paging.DEFAULT_LIMIT,
+    cursor: Cursor = None,
+    deliveries: Deliveries = MOST_DELIVERIES,
 ) -> ReceiptPage:
     """List receipts, newest first. Each shows at most its first 100 deliveries; `delivery_count` counts all of them.
 
@@ -56,7 +66,7 @@ async def list_receipts(
     listing = _listing_of(wanted)
     before = NEWEST if cursor is None else listing.read_cursor(cursor)
     async with known_consumer(deps, tenant, wanted.consumer):
-        page = await deps.history.receipts(tenant, wanted, before=before, limit=limit)
+        page = await deps.history.receipts(tenant, wanted, before=before, limit=limit, deliveries=deliveries)
     return ReceiptPage(
         data=[show_receipt(receipt, confirmed_by_commit=deps.confirmed_by_commit) for receipt in page.items],
         next_cursor=None if page.next is None else listing.write_cursor(page.next),

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Awaitable, Callable
+from datetime import datetime
 from typing import Annotated
 
 from fastapi import APIRouter, Depends, Header, Request, Response
@@ -32,6 +33,7 @@ from relay.store.dead_letters import DeadPlace
 from relay.store.faults import StoreBusy
 from relay.store.redrive import Counted, NotRedrivable, Performed, Redrive
 from relay.store.request_keys import KeptAnswer, RequestKey, RequestKeyReused, RequestUnderWay
+from relay.web import instants
 from relay.web.answers import JSON
 from relay.web.problems import ErrorCode, refuse
 
@@ -226,7 +228,7 @@ async def redrive_dead_letters(call: Call, wanted: DeadLettersWanted) -> Respons
         counted = await redrive.redrive_dead_letters(
             wanted.filter(), limit=wanted.limit, after=after, dry_run=wanted.dry_run
         )
-        return _counted(wanted, counted)
+        return _counted(wanted, counted, await redrive.as_of())
 
     return await call.perform(work, wanted.consumer)
 
@@ -245,7 +247,7 @@ async def discard_dead_letters(call: Call, wanted: DeadLettersWanted) -> Respons
         counted = await redrive.discard_dead_letters(
             wanted.filter(), limit=wanted.limit, after=after, dry_run=wanted.dry_run
         )
-        return _counted(wanted, counted)
+        return _counted(wanted, counted, await redrive.as_of())
 
     return await call.perform(work, wanted.consumer)
 
@@ -259,11 +261,12 @@ def _place(wanted: DeadLettersWanted) -> DeadPlace | None:
     return listing_of(_OLDEST_FIRST, wanted.filter()).read_cursor(wanted.cursor)
 
 
-def _counted(wanted: DeadLettersWanted, counted: Counted) -> DeadLettersCounted:
+def _counted(wanted: DeadLettersWanted, counted: Counted, as_of: datetime) -> DeadLettersCounted:
     listing = listing_of(_OLDEST_FIRST, wanted.filter())
     return DeadLettersCounted(
         dry_run=wanted.dry_run,
         count=counted.count,
         more=counted.more,
         next_cursor=None if counted.next is None else listing.write_cursor(counted.next),
+        as_of=instants.write(as_of),
     )

@@ -5,7 +5,6 @@ Owns these few steps. Invariant: an id of the wrong form is answered like one th
 
 from __future__ import annotations
 
-from collections import Counter
 from typing import Annotated
 from uuid import UUID
 
@@ -15,10 +14,7 @@ from relay.api.fields import A_DELIVERY, A_KEY, A_RECEIPT, A_SOURCE, AN_ENDPOINT
 from relay.domain import ids
 from relay.web.paging import LARGEST_LIMIT
 from relay.web.problems import ErrorCode, Refused, refuse
-
-_SHOWN_CHARACTERS = 40
-_SHOWN_NAMES = 5
-"""How much of a client's own words an answer repeats."""
+from relay.web.queries import require_known
 
 Limit = Annotated[int, Query(ge=1, le=LARGEST_LIMIT, description="How many items the page has, at most.")]
 Cursor = Annotated[str | None, Query(description="The `next_cursor` of the page before.")]
@@ -32,17 +28,12 @@ def _id(about: str, example: str) -> object:
 def only_known_parameters(request: Request) -> None:
     """A dependency that refuses a query parameter which the description does not have, or which comes twice.
 
-    A misspelt filter must not select all, and of two values none may win in silence. Raises `Refused` (`bad_filter`).
+    Raises `Refused` (`bad_filter`).
     """
     operation = request.app.openapi()["paths"][request.scope["route"].path_format][request.method.lower()]
     known = [each["name"] for each in operation.get("parameters", ()) if each["in"] == "query"]
-    given = Counter(name for name, _ in request.query_params.multi_items())
-    if unknown := set(given) - set(known):
-        names = ", ".join(ascii(name[:_SHOWN_CHARACTERS]) for name in sorted(unknown)[:_SHOWN_NAMES])
-        instead = f"known are {', '.join(known)}" if known else "this call takes no query: use its body"
-        raise refuse(ErrorCode.BAD_FILTER, f"unknown here: {names}; {instead}")
-    if twice := sorted(name for name, times in given.items() if times > 1):
-        raise refuse(ErrorCode.BAD_FILTER, f"given more than once: {', '.join(twice)}")
+    given = (name for name, _ in request.query_params.multi_items())
+    require_known(given, known, none="this call takes no query: use its body")
 
 
 def contradicts_header(request: Request, tenant: str | None) -> bool:

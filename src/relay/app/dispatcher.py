@@ -29,7 +29,8 @@ from relay.app.listening import address_of
 from relay.app.numbers import numbers_of
 from relay.app.roles import Role
 from relay.app.serving import serve
-from relay.app.watching import emit_to, spans_of, watched
+from relay.app.tally import Tally
+from relay.app.watching import accounts, emit_to, spans_of
 from relay.app.windows import windows_of
 from relay.app.work import Work
 from relay.app.worker import main
@@ -50,6 +51,8 @@ from relay.store.health import Health, Promises
 from relay.store.queue import Gates, Queue
 from relay.store.quorum import examine
 from relay.store.retention import Retention
+from relay.store.signal_days import SignalDays
+from relay.store.signals import Signals
 from relay.store.wakeups import WakeupListener
 from relay.transports.prepared import prepare
 
@@ -94,10 +97,11 @@ async def run_dispatcher(work: Work) -> None:
         await _settle(pools, installation, work.settings)
         with numbers_of(Process.DISPATCHER, work) as metrics:
             spans = spans_of(Process.DISPATCHER, work.settings.otlp_endpoint)
-            emit = emit_to(metrics, work.lines, spans)
+            tally = Tally(Signals(pools.housekeeping), world)
+            emit = emit_to(metrics, work.lines, spans, tally)
             dispatcher = _dispatcher(installation, work, pools, world, emit)
             try:
-                async with watched(work.lines, spans, emit):
+                async with accounts(work.lines, spans, tally, world, emit):
                     trouble = None if work.settings.broker_url is None else dispatcher.trouble
                     http = dispatcher_http(metrics.exposition, work.stop.is_set, trouble)
                     await _run(dispatcher, http, work)
@@ -162,6 +166,8 @@ def _dispatcher(installation: Installation, work: Work, pools: _Pools, world: Am
             acks=Acks(pools.housekeeping),
             health=Health(pools.housekeeping),
             retention=Retention(pools.retaining),
+            signals=Signals(pools.housekeeping),
+            signal_days=SignalDays(pools.retaining),
             wakeups=WakeupListener(installation.dsn.expose(), name=f"{NAME} wake-ups"),
             fleet=_fleet(settings, pools, str(process), emit),
         ),

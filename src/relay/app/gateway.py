@@ -1,4 +1,4 @@
-"""The gateway worker: ingest and API behind one socket.
+"""The gateway worker: ingest, API and console behind one socket.
 
 Owns the wiring of one process and the order of its drain: readiness says no, after the delay that is set the socket
 closes, requests under way are answered, what was taken in is appended. Invariant: an event that was answered 202 is
@@ -13,6 +13,7 @@ import sys
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
+from functools import partial
 
 from starlette.types import ASGIApp
 
@@ -38,10 +39,12 @@ from relay.app.numbers import numbers_of
 from relay.app.peers import Peers
 from relay.app.roles import LAST_APPENDS_SECONDS, Role
 from relay.app.serving import serve
+from relay.app.tally import Tally
 from relay.app.tls import tls_of
-from relay.app.watching import emit_to, spans_of, watched
+from relay.app.watching import accounts, emit_to, spans_of
 from relay.app.work import Work
 from relay.app.worker import main
+from relay.console import ConsoleDeps, create_console
 from relay.domain.ambient import Ambient
 from relay.domain.telemetry import Listener, Process, ProcessDraining, ProcessStarted, ProcessStopped
 from relay.gateway import APPEND_SECONDS, Gateway, IngestLimits, Rulebook, Senders, create_gateway
@@ -55,25 +58,29 @@ from relay.store.barrier import Barrier
 from relay.store.credentials import CredentialReader
 from relay.store.database import Commits, Database
 from relay.store.dead_letters import DeadLetters
+from relay.store.endpoint_health import EndpointsHealth
 from relay.store.endpoints import Destinations, Endpoints
 from relay.store.faults import StoreUnavailable
-from relay.store.health import Health
+from relay.store.health import Health, Promises
 from relay.store.history import History
 from relay.store.issuer import Issuer
 from relay.store.journal import Journal
 from relay.store.queue import Queue
-from relay.store.quorum import examine
+from relay.store.quorum import examine, see
 from relay.store.receipts import Receipts
 from relay.store.redrive import Redrives
 from relay.store.schemas import Schemas
+from relay.store.sessions import Sessions
+from relay.store.signals import GATEWAY_SESSION, Signals
 from relay.store.signed_requests import SignedRequests
+from relay.store.tail import Tail
 from relay.store.vault import Vault
 from relay.store.wakeups import WakeupSender
 from relay.web.credentials import Register
 from relay.web.judging import Judge, judging
 from relay.web.once import Once
 from relay.web.proving import Prover
-from relay.web.serving import by_path
+from relay.web.serving import beneath, by_path
 
 NAME = "relay gateway"
 
@@ -124,22 +131,24 @@ async def run_gateway(work: Work) -> None:
         await tell_of_keys(pools.api, vault)
         with numbers_of(Process.GATEWAY, work) as metrics:
             spans = spans_of(Process.GATEWAY, work.settings.otlp_endpoint)
-            emit = emit_to(metrics, work.lines, spans)
+            tally = Tally(_signals(pools, work.settings), world)
+            emit = emit_to(metrics, work.lines, spans, tally)
             barrier = _barrier(work.settings, pools, world, emit)
             await check_quorum(barrier.check)
             await _tell_of_unused(pools, work.settings)
             clocks = comparing(Health(pools.checks), world, every_seconds=work.settings.heartbeat_secs, emit=emit)
-            async with watched(work.lines, spans, emit), clocks, barrier.running(), judging() as judge:
+            told = accounts(work.lines, spans, tally, world, emit)
+            async with told, clocks, barrier.running(), judging() as judge:
                 prover = _prover(work, pools, vault, world)
                 rulebook = Rulebook(Endpoints(pools.appends, vault), Schemas(pools.appends), Schemas(pools.api), judge)
                 gateway = _gateway(work.settings, pools, rulebook, prover, world, barrier, emit)
                 parts = _Parts(gateway, prover, judge, barrier, metrics, emit)
                 deps = _deps(work, pools, vault, parts)
-                await _serve(work, gateway, create_api(deps), emit)
+                await _serve(work, gateway, _behind_the_ingest(work.settings, deps, pools), emit)
 
 
-async def _serve(work: Work, gateway: Gateway, api: ASGIApp, emit: Listener) -> None:
-    """Serve both applications until told to stop, then bring the gateway to its end."""
+async def _serve(work: Work, gateway: Gateway, otherwise: ASGIApp, emit: Listener) -> None:
+    """Serve the ingest and everything else until told to stop, then bring the gateway to its end."""
     tls = tls_of(work.settings)
     try:
         await gateway.start()
@@ -149,7 +158,7 @@ async def _serve(work: Work, gateway: Gateway, api: ASGIApp, emit: Listener) -> 
     try:
         emit(ProcessStarted(Process.GATEWAY, str(address_of(work.listener))))
         await serve(
-            by_path(gateway.routes, api),
+            by_path(gateway.routes, otherwise),
             work.listener,
             stop=work.stop,
             ready=work.ready,
@@ -186,6 +195,10 @@ def _prover(work: Work, pools: _Pools, vault: Vault, world: Ambient) -> Prover:
     return Prover(register=register, signers=reader.signer, ambient=world)
 
 
+def _signals(pools: _Pools, settings: Settings) -> Signals:
+    return Signals(pools.api, Promises(settings.retry.window_seconds, settings.receipt_deadline_secs))
+
+
 def _gateway(
     settings: Settings,
     pools: _Pools,
@@ -216,6 +229,7 @@ def _deps(work: Work, pools: _Pools, vault: Vault, parts: _Parts) -> ApiDeps:
         destinations=Destinations(pools.api, vault, default_retry=settings.retry),
         receipts=Receipts(pools.api),
         history=History(pools.api),
+        endpoints_health=EndpointsHealth(pools.api),
         dead_letters=DeadLetters(pools.api),
         redrives=Redrives(
             pools.api,
@@ -225,6 +239,7 @@ def _deps(work: Work, pools: _Pools, vault: Vault, parts: _Parts) -> ApiDeps:
         acks=Acks(pools.api),
         audit=Audit(pools.api),
         queue=Queue(pools.api, pools.api),
+        signals=_signals(pools, settings),
         schemas=Schemas(pools.api),
         judge=parts.judge,
         issuer=Issuer(pools.api, vault),
@@ -255,6 +270,29 @@ def _deps(work: Work, pools: _Pools, vault: Vault, parts: _Parts) -> ApiDeps:
     )
 
 
+def _behind_the_ingest(settings: Settings, deps: ApiDeps, pools: _Pools) -> ASGIApp:
+    api = create_api(deps)
+    if not settings.console:
+        return api
+    return beneath("/console", create_console(_console_deps(settings, deps, pools, api)), api)
+
+
+def _console_deps(settings: Settings, deps: ApiDeps, pools: _Pools, api: ASGIApp) -> ConsoleDeps:
+    return ConsoleDeps(
+        api=api,
+        prover=deps.prover,
+        sessions=Sessions(pools.api),
+        requests=SignedRequests(pools.api),
+        sight=partial(see, pools.checks),
+        quorum=settings.journal_quorum,
+        tail=Tail(pools.api, deps.barrier),
+        health=deps.health,
+        ambient=deps.ambient,
+        is_draining=deps.is_draining,
+        version=deps.version,
+    )
+
+
 @asynccontextmanager
 async def _pools(installation: Installation, settings: Settings) -> AsyncIterator[_Pools]:
     """The pools of one process, `RELAY_DATABASE_POOL` connections together."""
@@ -262,7 +300,7 @@ async def _pools(installation: Installation, settings: Settings) -> AsyncIterato
     async with (
         installation.database(f"{NAME} appends", _APPENDING, within=APPEND_SECONDS) as appends,
         installation.database(f"{NAME} wake-ups", _WAKING, commits=Commits.LAZY, within=APPEND_SECONDS) as wakeups,
-        installation.database(f"{NAME} checks", _CHECKING, within=API_SECONDS) as checks,
+        installation.database(GATEWAY_SESSION, _CHECKING, within=API_SECONDS) as checks,
         installation.database(BARRIER, _BARRIER, commits=Commits.AS_SERVER_SAYS, within=APPEND_SECONDS) as barrier,
         installation.pooled(f"{NAME} api", left, within=API_SECONDS) as api,
     ):

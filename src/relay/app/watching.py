@@ -13,6 +13,8 @@ from contextlib import asynccontextmanager
 from importlib import import_module
 
 from relay import __version__
+from relay.app.tally import Tally, tallying
+from relay.domain.ambient import Ambient
 from relay.domain.broadcast import Broadcast
 from relay.domain.telemetry import Listener, LogLinesDropped, Process, SpansDropped
 from relay.metrics import Metrics
@@ -39,10 +41,20 @@ def spans_of(process: Process, endpoint: str | None) -> Spans | None:
     return None if endpoint is None else Spans(connect)
 
 
-def emit_to(metrics: Metrics, lines: Lines, spans: Spans | None) -> Broadcast:
-    """Who is told of what happens in this process: its numbers, its log, and its spans, if it has any."""
-    listeners: tuple[Listener, ...] = (metrics.listener, log_listener(tell=lines.tell))
+def emit_to(metrics: Metrics, lines: Lines, spans: Spans | None, tally: Tally) -> Broadcast:
+    """Who is told of what happens in this process: its numbers, its log, what it adds to the signals, and its spans, if
+    it has any."""
+    listeners: tuple[Listener, ...] = (metrics.listener, log_listener(tell=lines.tell), tally)
     return Broadcast(listeners if spans is None else (*listeners, spans))
+
+
+@asynccontextmanager
+async def accounts(
+    lines: Lines, spans: Spans | None, tally: Tally, world: Ambient, emit: Listener
+) -> AsyncIterator[None]:
+    """Inside the block the tally is written down; what is dropped is told, also of what its end tells."""
+    async with watched(lines, spans, emit), tallying(tally, world, emit):
+        yield
 
 
 @asynccontextmanager

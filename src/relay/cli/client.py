@@ -122,7 +122,7 @@ class Client:
 
 
 @contextmanager
-def connect(settings: Settings) -> Iterator[Client]:
+def connect(settings: Settings, timeout: httpx.Timeout | float = TIMEOUT) -> Iterator[Client]:
     """A client of the Relay at `RELAY_URL`, with the key in `RELAY_API_KEY`. Raises `CommandFailed`."""
     headers = {"user-agent": f"relay-cli/{__version__}", "accept": "application/json"}
     if settings.api_key is not None:
@@ -133,7 +133,7 @@ def connect(settings: Settings) -> Iterator[Client]:
     with httpx.Client(
         base_url=settings.url,
         headers=headers,
-        timeout=TIMEOUT,
+        timeout=timeout,
         trust_env=not is_this_machine(settings.url),
         verify=trusted(settings.url),
         follow_redirects=False,

@@ -1,11 +1,12 @@
 """Options and help that several commands share.
 
-Owns `--json`, `--text` and the shape of an example in a command's help.
+Owns `--json`, `--text`, numbers and the shape of an example in a command's help.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from math import isfinite
 from typing import Any, TypeVar
 
 import click
@@ -13,6 +14,17 @@ import click
 from relay.cli.streams import Streams
 
 F = TypeVar("F", bound=Callable[..., Any])
+
+
+class Finite(click.FloatRange):
+    """A number in a range. Click's own lets `nan` into every range, and `inf` into one without an end."""
+
+    def convert(self, value: float, param: click.Parameter | None, ctx: click.Context | None) -> float:
+        """The number. Raises `click.BadParameter`."""
+        number: float = super().convert(value, param, ctx)
+        if not isfinite(number):
+            self.fail(f"{value} is not a finite number.", param, ctx)
+        return number
 
 
 def json_option(command: F) -> F:

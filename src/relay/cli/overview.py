@@ -16,10 +16,10 @@ from rich.console import RenderableType
 from rich.text import Text
 
 from relay.cli.rendering import facts, table, words
-from relay.cli.spans import span
 from relay.metrics import names
 from relay.metrics.names import Metric
 from relay.metrics.reading import Reading, Series, grown, quantile
+from relay.web.story.spans import span
 
 WINDOW_SECONDS = 20.0
 """Rates and quantiles are those of so long, or of the two last looks if these are further apart."""
@@ -209,7 +209,7 @@ def shown(seen: Overview) -> Iterator[RenderableType]:
             ("p99 of ingest", _seconds(seen.ingest_p99_seconds)),
             ("p99 of delivery", _seconds(seen.delivery_p99_seconds)),
             ("late by", _seconds(seen.late_seconds)),
-            ("oldest open receipt", _seconds(seen.oldest_open_receipt_seconds)),
+            ("oldest open, all tenants", _seconds(seen.oldest_open_receipt_seconds)),
             ("deliveries", depth),
             ("deferred", _deferred(seen.deferred_per_second)),
             ("open breakers", _listed(seen.open_breakers)),
@@ -246,9 +246,13 @@ def _letters(dead: Sequence[Dead] | None) -> Iterator[RenderableType]:
     if dead is None:
         yield words("dead letters  -")
     elif not dead:
-        yield words("no dead letters")
+        yield words("no consumer has dead letters; events with no route: relay dlq list")
     else:
-        rows = [(each.consumer or "(no route)", each.waiting, each.came) for each in dead[:MOST_CONSUMERS]]
-        yield table(("dead letters of", "waiting", "came since"), rows)
+        # no gauge says how many events with no route wait
+        rows = [
+            (each.consumer, each.waiting, each.came) if each.consumer else ("(no route)", None, each.came)
+            for each in dead[:MOST_CONSUMERS]
+        ]
+        yield table(("dead letters of", "waiting", "came while watching"), rows)
         if len(dead) > MOST_CONSUMERS:
             yield words(f"and {len(dead) - MOST_CONSUMERS} more consumers: relay dlq list")

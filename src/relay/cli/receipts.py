@@ -14,7 +14,7 @@ from rich.console import RenderableType
 from rich.text import Text
 
 from relay.cli.rendering import table, words
-from relay.cli.waiting import PAUSED
+from relay.web.story.gates import PAUSED
 
 Receipt = Mapping[str, Any]
 

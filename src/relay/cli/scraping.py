@@ -1,21 +1,20 @@
-"""What a process serves at `/metrics`, fetched once.
+"""What processes serve at `/metrics`, fetched once from each, side by side.
 
-Owns the call. Invariants: it ends within its time, however slowly the other side speaks, and takes no more than it can
-be; no key is sent, since metrics need none.
+Owns the calls. Invariants: all of them end within the time of one, however slowly another side speaks; no more is read
+than metrics can be; no key is sent, since metrics need none.
 """
 
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
-from urllib.parse import urlsplit
 
 import httpx
 
 from relay import __version__
 from relay.cli.client import is_this_machine, trusted
-from relay.cli.failures import CommandFailed
 from relay.metrics.reading import NotMetrics, Reading, read
 
 STEP_SECONDS, WHOLE_SECONDS = 2.0, 5.0
@@ -24,46 +23,59 @@ STEP_SECONDS, WHOLE_SECONDS = 2.0, 5.0
 MOST_BYTES = 32 * 1024 * 1024
 
 
+class Away(Exception):
+    """It says nothing; the text is the cause alone."""
+
+
 class Scraper:
     """Calls to the processes at these addresses."""
 
-    def __init__(self, clients: dict[str, httpx.Client]) -> None:
+    def __init__(self, clients: Mapping[str, httpx.Client], threads: ThreadPoolExecutor) -> None:
         self._clients = clients
+        self._threads = threads
 
-    def read(self, url: str) -> Reading:
-        """What it says now. Raises `CommandFailed` with the cause alone."""
-        deadline = time.monotonic() + WHOLE_SECONDS
-        body = bytearray()
-        try:
-            with self._clients[url].stream("GET", "/metrics", headers={"accept": "text/plain"}) as response:
-                if response.status_code != httpx.codes.OK:
-                    raise CommandFailed(f"it answered {response.status_code}")
-                for piece in response.iter_bytes():
-                    body += piece
-                    if time.monotonic() > deadline or len(body) > MOST_BYTES:
-                        raise CommandFailed("its answer does not come to an end")
-        except httpx.TimeoutException as fault:
-            raise CommandFailed("it did not answer in time") from fault
-        except httpx.HTTPError as fault:
-            raise CommandFailed(" ".join(str(fault).split()) or type(fault).__name__) from fault
-        try:
-            return read(body.decode(errors="replace"))
-        except NotMetrics as fault:
-            raise CommandFailed("what it answers is no metrics: is it a Relay?") from fault
+    def look(self) -> dict[str, tuple[float, Reading] | Away]:
+        """What each says now, with the moment of its answer (monotonic seconds), or why it says nothing."""
+        return dict(zip(self._clients, self._threads.map(_answer, self._clients.values()), strict=True))
+
+
+def _answer(client: httpx.Client) -> tuple[float, Reading] | Away:
+    try:
+        text = _fetch(client)
+        return time.monotonic(), read(text)
+    except Away as away:
+        return away
+    except NotMetrics:
+        return Away("what it answers is no metrics: is it a Relay?")
+    except httpx.TimeoutException:
+        return Away("it did not answer in time")
+    except httpx.HTTPError as fault:
+        return Away(" ".join(str(fault).split()) or type(fault).__name__)
+
+
+def _fetch(client: httpx.Client) -> str:
+    deadline = time.monotonic() + WHOLE_SECONDS
+    body = bytearray()
+    with client.stream("GET", "/metrics", headers={"accept": "text/plain"}) as response:
+        if response.status_code != httpx.codes.OK:
+            raise Away(f"it answered {response.status_code}")
+        for piece in response.iter_bytes():
+            body += piece
+            if time.monotonic() > deadline or len(body) > MOST_BYTES:
+                raise Away("its answer does not come to an end")
+    return body.decode(errors="replace")
 
 
 @contextmanager
-def scraper(urls: list[str]) -> Iterator[Scraper]:
-    """Connections to these addresses, each the base of a `/metrics`. Raises `CommandFailed`."""
-    with ExitStack() as stack:
-        yield Scraper({url: stack.enter_context(_client(url)) for url in urls})
+def scraper(urls: Sequence[str]) -> Iterator[Scraper]:
+    """Connections to these addresses (at least one), each the base of a `/metrics`. Raises `CommandFailed`."""
+    with ThreadPoolExecutor(len(urls)) as threads, ExitStack() as stack:
+        yield Scraper({url: stack.enter_context(_client(url)) for url in urls}, threads)
 
 
 def _client(url: str) -> httpx.Client:
-    if urlsplit(url).scheme not in ("http", "https") or not urlsplit(url).hostname:
-        raise CommandFailed(f"{url!r} is no http:// or https:// address", 2)
     return httpx.Client(
-        base_url=url.removesuffix("/").removesuffix("/metrics"),
+        base_url=url,
         headers={"user-agent": f"relay-cli/{__version__}"},
         timeout=STEP_SECONDS,
         trust_env=not is_this_machine(url),

@@ -2,7 +2,7 @@
 
 Owns the drawing. Pure: from the JSON of the API, the moment of the look and the width of the terminal to lines.
 Invariants: it is readable without colour, and ASCII but for names; text from elsewhere is escaped; its length is
-bounded however many consumers and tries there are; nothing is broken that is there to be copied.
+bounded however many consumers and attempts there are; nothing is broken that is there to be copied.
 """
 
 from __future__ import annotations
@@ -17,16 +17,15 @@ from typing import Any
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
-from relay.cli.arrival import why
-from relay.cli.lanes import LEGEND, NEXT, NOTHING, NOW, STYLES, Step, steps, waits
 from relay.cli.receipts import headline, status
 from relay.cli.rendering import words
-from relay.cli.spans import TICKS, between, read_instant, span
+from relay.cli.waiting import Commands
+from relay.web.story.arrival import why
+from relay.web.story.boundaries import Passage, boundaries, with_lanes
+from relay.web.story.lanes import Line, Mark, Step, steps, waits
+from relay.web.story.spans import TICKS, between, read_instant, span
 
 Json = Mapping[str, Any]
-
-MOST_LANES = 12
-"""Consumers that get a lane; of more the rest is counted."""
 
 MOST_STEPS = 24
 _FIRST_STEPS = 6
@@ -37,8 +36,33 @@ _WORTH_TELLING = 50.0
 
 _INDENT = 2
 _NARROWEST = 20
-_PASSED, _STOPPED, _AHEAD = "*", "!", "o"
-_BOUNDARY_STYLES = {_PASSED: "green", _STOPPED: "bold red", _AHEAD: "dim"}
+_PASSAGES = {Passage.PASSED: ("*", "green"), Passage.STOPPED: ("!", "bold red"), Passage.AHEAD: ("o", "dim")}
+
+_CHARACTERS: dict[Line | Mark, str] = {
+    Line.ON_ITS_WAY: "-",
+    Line.BACKOFF: ".",
+    Line.GATE: "~",
+    Line.AWAITED: ":",
+    Mark.FAILED: "x",
+    Mark.RECEIVED: "o",
+    Mark.ACKED: "*",
+    Mark.DEAD: "!",
+    Mark.REDRIVEN: "R",
+    Mark.NEXT: ">",
+    Mark.NOW: "|",
+}
+"""How it is drawn; no two look alike without colour."""
+
+_STYLES: dict[Line | Mark, str] = {
+    Mark.FAILED: "yellow",
+    Mark.ACKED: "green",
+    Mark.DEAD: "bold red",
+    Mark.REDRIVEN: "magenta",
+    Mark.NEXT: "cyan",
+    Line.GATE: "yellow",
+}
+
+_Cell = Line | Mark
 
 
 @dataclass(frozen=True)
@@ -61,7 +85,7 @@ def drawn(story: Story, width: int) -> Iterator[Text]:
     """The lines, for a terminal of so many columns."""
     width = max(width, _NARROWEST)
     yield from _packed(headline(story.receipt).split("  "), width, gap="  ")
-    yield from _packed(words(why(story.receipt, story.endpoints, story.now)).split(" "), width, gap=" ")
+    yield from _packed(words(why(story.receipt, story.endpoints, story.now, Commands())).split(" "), width, gap=" ")
     yield Text("")
     yield from _boundaries(story.receipt, width)
     lanes = with_lanes(story.receipt)
@@ -69,17 +93,11 @@ def drawn(story: Story, width: int) -> Iterator[Text]:
         told = {each["id"]: steps(story.receipt, each, story.attempts.get(each["id"], ()), story.now) for each in lanes}
         scale = _Scale(width - _INDENT, [step.end for lane in told.values() for step in lane] + _now(story))
         yield Text("")
-        yield from _legend(scale, width, {mark for lane in told.values() for mark in _strip(lane, scale, story)})
+        yield from _legend(scale, width, {cell for lane in told.values() for cell in _strip(lane, scale, story)})
         for lane in lanes:
             yield Text("")
             yield from _lane(lane, told[lane["id"]], scale, story, width)
     yield from _rest(story.receipt, lanes, width)
-
-
-def with_lanes(receipt: Json) -> list[Json]:
-    """The deliveries that get a lane: what is missing goes first, dead letters before what still moves."""
-    rank = {"dead": 0, "pending": 1, "in_flight": 2}
-    return sorted(receipt["deliveries"], key=lambda each: rank.get(each["status"], 3))[:MOST_LANES]
 
 
 @dataclass(frozen=True)
@@ -90,7 +108,7 @@ class _Scale:
     moments: Sequence[float]
 
     def column(self, milliseconds: float) -> int:
-        last = max(10.0, *self.moments)
+        last = max([10.0, *self.moments])
         return round((self.width - 1) * log10(max(milliseconds, 1.0)) / log10(last))
 
     def ticks(self) -> str:
@@ -113,61 +131,44 @@ def _here(story: Story) -> float:
 
 def _boundaries(receipt: Json, width: int) -> Iterator[Text]:
     """The four of them, side by side where there is room for that."""
-    cells = [(name, f"{mark} {said}", mark) for name, mark, said in _passed(receipt)]
+    cells = [
+        (f"{each.code} {each.name}", f"{_PASSAGES[each.passage][0]} {each.said}", _PASSAGES[each.passage][1])
+        for each in boundaries(receipt)
+    ]
     wide = width // len(cells)
     if max(len(text) for name, said, _ in cells for text in (name, said)) + 2 > wide:
-        for name, said, mark in cells:
-            yield Text.assemble(words(f"{name:<11}", "bold cyan"), words(said, _BOUNDARY_STYLES[mark]))
+        for name, said, style in cells:
+            yield Text.assemble(words(f"{name:<11}", "bold cyan"), words(said, style))
         return
     last = cells[-1]
     names = (Text.assemble(words(name, "bold cyan"), f" {'-' * (wide - len(name) - 2)} ") for name, _, _ in cells[:-1])
     yield Text.assemble(*names, words(last[0], "bold cyan"))
     yield Text.assemble(
-        *(words(f"{said:<{wide}}", _BOUNDARY_STYLES[mark]) for _, said, mark in cells[:-1]),
-        words(last[1], _BOUNDARY_STYLES[last[2]]),
+        *(words(f"{said:<{wide}}", style) for _, said, style in cells[:-1]),
+        words(last[1], last[2]),
     )
 
 
-def _passed(receipt: Json) -> Iterator[tuple[str, str, str]]:
-    """Each boundary, whether the event has passed it, and when or how far."""
-    at = {entry["what"]: span(entry["at_ms"]) for entry in receipt["timeline"]}
-    dead = Counter(
-        each["boundary"] for each in receipt["deliveries"] if each["status"] == "dead" and not each.get("discarded_at")
-    )
-    for name, whats in (("B1 Accept", ("receipt_assigned", "checked")), ("B2 Durable", ("confirmed", "committed"))):
-        said = next((at[what] for what in whats if what in at), None)
-        yield name, _PASSED if said else _AHEAD, said or "not yet"
-    if not receipt["deliveries"]:
-        yield "B3 Route", _STOPPED, str(receipt["reason"] or "no route")
-    elif dead["B3"]:
-        yield "B3 Route", _STOPPED, f"{dead['B3']} dead"
-    else:
-        yield "B3 Route", _PASSED, at.get("routed", "re-driven")
-    if receipt["state"] == "closed":
-        is_whole = str(receipt["outcome"]).startswith("delivered")
-        yield "B4 Prove", _PASSED if is_whole else _STOPPED, at.get("closed", "closed")
-        return
-    acked = sum(each["status"] == "delivered" for each in receipt["deliveries"])
-    said = f"{acked}/{receipt['delivery_count']} acked"
-    yield "B4 Prove", _STOPPED if dead["B4"] else _AHEAD, f"{dead['B4']} dead" if dead["B4"] else said
-
-
-def _legend(scale: _Scale, width: int, marks: set[str]) -> Iterator[Text]:
+def _legend(scale: _Scale, width: int, drawn_as: set[_Cell]) -> Iterator[Text]:
     """The scale, and what the marks on it mean that occur."""
     yield words("time since the request, log scale", "dim")
     yield words(" " * _INDENT + scale.ticks(), "dim")
-    pieces = [Text(f"{mark} {name}", STYLES.get(mark, "dim")) for mark, name in LEGEND if mark in marks]
+    pieces = [
+        Text(f"{sign} {each}", _STYLES.get(each, "dim")) for each, sign in _CHARACTERS.items() if each in drawn_as
+    ]
     yield from _packed(pieces, width, gap="  ", indent=_INDENT)
 
 
 def _lane(delivery: Json, told: Sequence[Step], scale: _Scale, story: Story, width: int) -> Iterator[Text]:
-    count = delivery["attempts"]
-    about = [words(delivery["consumer"], "bold"), status(delivery), Text(f"{count} {'try' if count == 1 else 'tries'}")]
+    made = f"{delivery['attempts']} attempt{'' if delivery['attempts'] == 1 else 's'}"
+    about = [words(delivery["consumer"], "bold"), status(delivery), Text(made)]
     if delivery["generation"]:
         about.append(Text(f"generation {delivery['generation']}"))
     yield from _packed([*about, words(delivery["id"], "dim")], width, gap="  ")
-    strip = _strip(told, scale, story)
-    yield Text.assemble(" " * _INDENT, *(Text(mark, STYLES.get(mark, "")) for mark in strip.rstrip()))
+    cells = _strip(told, scale, story)
+    while cells and cells[-1] is Line.NOTHING:
+        cells.pop()
+    yield Text.assemble(" " * _INDENT, *(Text(_CHARACTERS.get(cell, " "), _STYLES.get(cell, "")) for cell in cells))
     yield from _told(told, delivery, width)
     if delivery["reason"]:
         said = f"{delivery['reason']} at {delivery['boundary']}"
@@ -177,23 +178,23 @@ def _lane(delivery: Json, told: Sequence[Step], scale: _Scale, story: Story, wid
         yield from _packed(pieces, width, gap=" ", indent=_INDENT)
 
 
-def _strip(told: Sequence[Step], scale: _Scale, story: Story) -> str:
+def _strip(told: Sequence[Step], scale: _Scale, story: Story) -> list[_Cell]:
     """The lane to scale: lines first, marks over them, of two in one place the later one."""
-    cells = [NOTHING] * scale.width
+    cells: list[_Cell] = [Line.NOTHING] * scale.width
     for number, step in enumerate(told):
         if number:
             _fill(cells, scale, told[number - 1].end, step.start, told[number - 1].then)
         _fill(cells, scale, step.start, step.end, step.line)
-    if told[-1].mark == NEXT:
-        cells[min(scale.column(_here(story)), scale.width - 1)] = NOW
+    if told[-1].mark is Mark.NEXT:
+        cells[min(scale.column(_here(story)), scale.width - 1)] = Mark.NOW
     for step in told:
         if step.mark:
             cells[scale.column(step.end)] = step.mark
-    return "".join(cells)
+    return cells
 
 
-def _fill(cells: list[str], scale: _Scale, start: float, end: float, line: str) -> None:
-    if line != NOTHING and end > start:
+def _fill(cells: list[_Cell], scale: _Scale, start: float, end: float, line: Line) -> None:
+    if line is not Line.NOTHING and end > start:
         for column in range(scale.column(start), scale.column(end) + 1):
             cells[column] = line
 
@@ -203,9 +204,10 @@ def _told(told: Sequence[Step], delivery: Json, width: int) -> Iterator[Text]:
     lines: list[tuple[str, float, tuple[str, ...], str]] = []
     for step, gap, reason in waits(told):
         if reason and gap >= _WORTH_TELLING:
-            lines.append((" ", step.start, (f"after {span(gap)} of {reason}",), "dim"))
+            lines.append((" ", step.start, (f"after {span(gap)} ({reason})",), "dim"))
         if step.facts:
-            lines.append((step.mark or step.line, step.end, step.facts, STYLES.get(step.mark or step.line, "")))
+            cell: _Cell = step.mark or step.line
+            lines.append((_CHARACTERS.get(cell, " "), step.end, step.facts, _STYLES.get(cell, "")))
     left = len(lines) - MOST_STEPS
     for number, (mark, at, facts, style) in enumerate(lines):
         if left > 0 and number == _FIRST_STEPS:

@@ -1,6 +1,7 @@
-"""Why something waits, and what opens the way: an endpoint's lane in a sentence.
+"""Why something waits, and which command opens the way: an endpoint's lane in a sentence.
 
-Owns the words. Works on the JSON of the API. Invariant: where only a person can help, the sentence says with what.
+Owns the commands in it and the looking. Works on the JSON of the API. Invariant: where only a person can help, the
+sentence says with which command.
 """
 
 from __future__ import annotations
@@ -14,9 +15,7 @@ from urllib.parse import quote
 from relay.cli.client import Client, Refused
 from relay.cli.failures import CommandFailed
 from relay.cli.streams import Streams
-
-PAUSED = "paused"
-"""What a delivery waits for whose endpoint a person has paused, or its own answer has disabled."""
+from relay.web.story.gates import lane_note
 
 MOST_LANES = 5
 """How many endpoints are looked at; of more the rest is passed over."""
@@ -24,27 +23,32 @@ MOST_LANES = 5
 _MOVES_BY_ITSELF = (None, "retry", "ack")
 _NOT_FOUND = 404
 
-GATES = {
-    "breaker": "its receiver did not answer: the breaker lets one delivery try",
-    "rate_limit": "its rate_per_second and burst are used up",
-    "retry_after": "its receiver asked for a pause",
-    "endpoint_concurrency": "its max_in_flight requests are under way",
-}
+
+class Commands:
+    """What a person does, as commands."""
+
+    def redrive(self, receipt: Mapping[str, Any], consumer: str | None) -> str:
+        """To send an event again, to one consumer or (None) to all who have not acked it."""
+        to = "" if consumer is None else f" --consumer {shlex.quote(consumer)}"
+        return f"`relay redrive {receipt['receipt_id']}{to}`"
+
+    def discard(self, delivery: Mapping[str, Any]) -> str:
+        """To give a dead letter up, with those like it; the command asks first where there are several."""
+        return f"`relay dlq discard --consumer {shlex.quote(delivery['consumer'])} --reason {delivery['reason']}`"
+
+    def resume(self, delivery: Mapping[str, Any]) -> str:
+        """To let the endpoint of a delivery go on."""
+        return resume_command(delivery["consumer"])
 
 
-def lane_note(endpoint: Mapping[str, Any]) -> str | None:
-    """What keeps everything for this endpoint waiting, until when or until what is done; None if nothing does."""
-    name = endpoint["name"]
-    resume = f"`relay endpoints resume {shlex.quote(name)}`"
-    if endpoint["state"] == PAUSED:
-        return f"{name} is paused: it waits until {resume}"
-    if endpoint["state"] == "disabled":
-        return f"{name} is disabled ({endpoint['state_reason']}): it waits until that is mended, then {resume}"
-    gate = endpoint["closed_by"]
-    if gate is None:
-        return None
-    until = f" until {endpoint['opens_at']}" if endpoint["opens_at"] else ""
-    return f"{name} takes nothing now ({gate}: {GATES.get(gate, 'its lane is closed')}): it waits{until}"
+def resume_command(name: str) -> str:
+    """What resumes an endpoint."""
+    return f"`relay endpoints resume {shlex.quote(name)}`"
+
+
+def note_of(endpoint: Mapping[str, Any]) -> str | None:
+    """What keeps everything for this endpoint waiting, until when or until which command; None if nothing does."""
+    return lane_note(endpoint, resume_command(endpoint["name"]))
 
 
 def lane_notes(relay: Client, deliveries: Iterable[Mapping[str, Any]]) -> Iterator[str]:
@@ -53,7 +57,7 @@ def lane_notes(relay: Client, deliveries: Iterable[Mapping[str, Any]]) -> Iterat
     lanes = dict.fromkeys(each["endpoint_id"] for each in waiting if each["waiting_for"] not in _MOVES_BY_ITSELF)
     for lane in list(lanes)[:MOST_LANES]:
         endpoint = find_endpoint(relay, lane)
-        note = None if endpoint is None else lane_note(endpoint)
+        note = None if endpoint is None else note_of(endpoint)
         if note is not None:
             yield note
 

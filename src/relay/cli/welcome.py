@@ -39,6 +39,7 @@ def welcome(site: Site, streams: Streams, *, with_demo: bool) -> None:
             {
                 "running": "relay",
                 "api": site.gateway,
+                "console": f"{site.gateway}/console/",
                 "docs": f"{site.gateway}/docs",
                 "metrics": [f"{site.gateway}/metrics", f"{site.dispatcher}/metrics"],
                 "receiver": site.receiver,
@@ -49,6 +50,7 @@ def welcome(site: Site, streams: Streams, *, with_demo: bool) -> None:
         )
         return
     places = [
+        ("console", f"{site.gateway}/console/"),
         ("API", site.gateway),
         ("its pages", f"{site.gateway}/docs"),
         ("metrics", f"{site.gateway}/metrics and {site.dispatcher}/metrics"),

@@ -16,6 +16,7 @@ from relay.broker import Broker
 from relay.dispatcher.alarm import Alarm
 from relay.dispatcher.boarding import Boarding
 from relay.dispatcher.claimer import Claimer, ClaimTuning
+from relay.dispatcher.condenser import Condenser
 from relay.dispatcher.consumer import Consumer
 from relay.dispatcher.directory import Directory
 from relay.dispatcher.flights import Flight, Flights
@@ -48,6 +49,8 @@ from relay.store.announcing import Announcing
 from relay.store.health import DEFAULT_PROMISES, Health, Promises
 from relay.store.queue import Queue
 from relay.store.retention import DEFAULT_WINDOWS, Retention, Windows
+from relay.store.signal_days import SignalDays
+from relay.store.signals import Signals
 from relay.store.wakeups import WakeupListener
 
 RECORD_GRACE_SECONDS = 5.0
@@ -90,6 +93,8 @@ class Stores:
     acks: Acks
     health: Health
     retention: Retention
+    signals: Signals
+    signal_days: SignalDays
     wakeups: WakeupListener
     fleet: Fleet | None = None
 
@@ -314,6 +319,13 @@ class Dispatcher:
             store=health, retention=retention, attempts_days=windows.attempts_days, ambient=ambient, emit=emit
         )
         pruner = Pruner(store=retention, windows=windows, ambient=ambient, emit=emit)
+        reporter = Reporter(
+            store=health,
+            signals=self._stores.signals,
+            promises=self._tuning.promises,
+            ambient=ambient,
+            emit=emit,
+        )
         reaper = Reaper(queue=self._stores.queue, alarm=self._alarm, ambient=ambient, emit=emit)
         return {
             Loop.RECORDER: self._recorder.run,
@@ -322,7 +334,8 @@ class Dispatcher:
             Loop.HEARTBEAT: heartbeat.run,
             Loop.MAINTAINER: maintainer.run,
             Loop.PRUNER: pruner.run,
-            Loop.REPORTER: Reporter(store=health, promises=self._tuning.promises, ambient=ambient, emit=emit).run,
+            Loop.REPORTER: reporter.run,
+            Loop.CONDENSER: Condenser(days=self._stores.signal_days, ambient=ambient, emit=emit).run,
         }
 
 

@@ -1,27 +1,36 @@
 """The reporter: measures the queue for the gauges, in one process at a time.
 
-Owns the reporting lock's loop. Invariant: of all dispatchers, only the lock's holder reports, so a sum over instances
+Owns the reporting lock's loop, and keeps for the signals how old the oldest open receipts are and how many dead letters
+there came. Invariant: of all dispatchers, only the lock's holder reports, so a sum over instances
 counts each row once.
 """
 
 from __future__ import annotations
 
 import asyncio
+import math
 
 from relay.domain.ambient import Ambient
 from relay.domain.housekeeping import ReportingEnded, rest_seconds
 from relay.domain.telemetry import Listener, Loop, LoopSucceeded
 from relay.store.health import REPORTING_EVERY_SECONDS, Health, Promises, Reporting
+from relay.store.signals import ADDED_UP_AT_ONCE, Signals
 
 EVERY_SECONDS, LONGEST_SECONDS = REPORTING_EVERY_SECONDS, 30.0
 """The longest rest is shorter than the server bears with a silent holder of the lock."""
+
+KEPT_EVERY_SECONDS = 60.0
+"""How often it is kept how old the oldest open receipts are."""
 
 
 class Reporter:
     """Reports for one process, while it holds the lock."""
 
-    def __init__(self, *, store: Health, promises: Promises, ambient: Ambient, emit: Listener) -> None:
+    def __init__(
+        self, *, store: Health, signals: Signals, promises: Promises, ambient: Ambient, emit: Listener
+    ) -> None:
         self._store = store
+        self._signals = signals
         self._promises = promises
         self._ambient = ambient
         self._emit = emit
@@ -36,10 +45,16 @@ class Reporter:
             await self._ambient.sleep(EVERY_SECONDS)
 
     async def _report(self, reporting: Reporting) -> None:
+        due = -math.inf
         try:
             while True:
                 began = self._ambient.monotonic()
                 self._emit(await reporting.measure(self._promises))
+                if began >= due:
+                    await reporting.keep_oldest_open()
+                    due = began + KEPT_EVERY_SECONDS
+                while await self._signals.add_up_dead_letters() == ADDED_UP_AT_ONCE:
+                    pass
                 self._emit(LoopSucceeded(Loop.REPORTER))
                 took = self._ambient.monotonic() - began
                 await self._rest(reporting, rest_seconds(took, every=EVERY_SECONDS, longest=LONGEST_SECONDS))

@@ -88,6 +88,7 @@ class AckFact(NamedTuple):
 
     delivery_id: UUID
     receipt_id: UUID
+    tenant: str
     consumer: str
     seconds: float
 

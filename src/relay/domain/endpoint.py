@@ -98,10 +98,12 @@ class EndpointConfig:
 @dataclass(frozen=True, slots=True)
 class Endpoint:
     """An endpoint as its tenant sees it; no secret in it. `closed_by` is the gate of its lane that is closed (a
-    `DeferralReason`), None while deliveries leave, and `opens_at` when time opens it."""
+    `DeferralReason`), None while deliveries leave, and `opens_at` when time opens it. `revision` grows with every
+    change of its configuration, state or secret."""
 
     id: UUID
     tenant: str
+    revision: int
     config: EndpointConfig
     state: EndpointState
     state_reason: str | None

@@ -15,6 +15,9 @@ from uuid import UUID
 PARTITIONS = 16
 """How many numbered journal partitions there are; a tenant keeps to one."""
 
+LARGEST_NUMBER = (1 << 63) - 1
+"""As far as a partition can count."""
+
 _POSITION = re.compile(r"p([0-9]{2}):([1-9][0-9]{0,18})")
 
 
@@ -32,7 +35,7 @@ class JournalPosition:
     def parse(cls, text: str) -> JournalPosition:
         """Read `p07:18442913`. Raises `ValueError` for anything else."""
         match = _POSITION.fullmatch(text)
-        if match is None or int(match[1]) >= PARTITIONS:
+        if match is None or int(match[1]) >= PARTITIONS or int(match[2]) > LARGEST_NUMBER:
             raise ValueError("a journal position looks like p07:18442913")
         return cls(int(match[1]), int(match[2]))
 

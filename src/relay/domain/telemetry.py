@@ -1,10 +1,9 @@
 """What happens in Relay, as values: the one vocabulary behind logs, metrics, the console and the tests.
 
 Owns the closed union `Happening`. Loops emit, listeners make numbers and lines of it; nothing is formatted here.
+What happens per delivery is told per batch: one `AttemptsRecorded` for everything that one transaction wrote.
 Invariant: whatever becomes a label is a member of a closed enum or a consumer's name; ids and addresses are for lines
 only, and no happening holds a credential.
-
-What happens per delivery is told per batch: one `AttemptsRecorded` for everything that one transaction wrote.
 """
 
 from __future__ import annotations
@@ -55,6 +54,8 @@ class Loop(StrEnum):
     REPORTER = "reporter"
     PUBLISHER = "publisher"
     SWEEP = "sweep"
+    TALLY = "tally"
+    CONDENSER = "condenser"
 
 
 class Process(StrEnum):

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 
 from relay.loadtest.bench import Floor, Report, Sustained
+from relay.loadtest.machine import QUIET_LOAD
 from relay.loadtest.times import times_head, times_row
 
 WANTED_DRAIN = 8_500.0
@@ -29,9 +30,6 @@ WANTED_P99_MS = 106.0
 """From the moment at which a post was due until its event was at its endpoint, 99 of 100 times."""
 
 CORES = 2
-QUIET_LOAD = 0.25
-"""Per core: with more than that under way before the measurement, a target that was missed says little."""
-
 _WIDTH = 34
 _COLUMNS = ("per second", "gateway", "dispatcher", "PostgreSQL", "sink", "load", "other", "log bytes", "commits")
 

@@ -109,6 +109,7 @@ PLAIN: dict[str, tuple[str, str]] = {
     "check_met_bug": ("error", "An event could not be checked against a schema again, for a bug."),
     "event_met_bug": ("error", "A request that posts events was answered with 500."),
     "request_met_bug": ("error", "Another request was answered with 500."),
+    "console_feed_met_bug": ("error", "A live part of the console ended; pages that show it connect again."),
     "call_failed": ("warning", "A call of the API was answered with 503, since the database did not answer."),
     "schema_judge_lost": ("warning", "The process that checks payloads against schemas ended and is started again."),
     "schema_judge_lost_again": ("error", "It ended at the second try as well; the payload was refused."),

@@ -135,6 +135,7 @@ class Settings:
         "",
         "Proxies that end TLS for the gateway: what they say of a client's certificate (`Client-Cert`) is believed.",
     )
+    console: bool = setting(kinds.BOOLEAN, "true", "Whether the gateway serves the console, at `/console`.")
 
     max_payload_bytes: int = setting(
         kinds.whole(1, 64 * MIB),

@@ -34,6 +34,7 @@ class Ack:
     `outcome` is that of its receipt, None while that is open; `closed` says that this call closed it.
     """
 
+    tenant: str
     receipt_id: UUID
     delivery_id: UUID
     endpoint_id: UUID
@@ -79,6 +80,7 @@ class Acks:
         for place, delivery, endpoint, consumer, acked_at, is_new, outcome, closes in sorted(rows, key=itemgetter(0)):
             receipt = wanted[place - 1].receipt_id
             answers[place - 1] = Ack(
+                tenant=wanted[place - 1].tenant,
                 receipt_id=receipt,
                 delivery_id=delivery,
                 endpoint_id=endpoint,

@@ -1,7 +1,7 @@
 """Dead letters: what waits for a person, newest first.
 
-Owns the list and the choice of what a bulk call is about. Dead deliveries and events that matched no rule are one list.
-Invariant: a page is of one moment; what was discarded or sent again is in none.
+Owns the list, its groups and the choice of what a bulk call is about. Dead deliveries and events that matched no rule
+are one list. Invariant: a page is of one moment; what was discarded or sent again is in none.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from uuid import UUID
 
 import asyncpg
 
+from relay.domain import ids
 from relay.domain.delivery import DeadReason
 from relay.domain.routing import RuleSet
 from relay.store import statements
@@ -26,6 +27,13 @@ PICK_WINDOWS = (1_000, 5_000, 5_000, 5_000, 5_000)
 """How many rows each stretch of one bulk call's walk has."""
 
 LONG_AGO = datetime.min.replace(tzinfo=UTC)
+
+MOST_COUNTED = 10_000
+MOST_COUNTED_OF_A_GROUP = 10_000
+"""How many dead letters are counted for a page of groups in all, and at most of each: a person needs no more to choose,
+and a million of them must not cost more than that. Of those that were not vacuumed since they died each costs a row."""
+
+_FIRST = UUID(int=0)
 
 
 class DeadPlace(NamedTuple):
@@ -66,6 +74,48 @@ class DeadLetter:
         return DeadPlace(self.dead_at, self.delivery_id or self.receipt_id)
 
 
+class GroupPlace(NamedTuple):
+    """A place in the list of groups."""
+
+    endpoint: UUID
+    reason: str
+
+
+FIRST_GROUP = GroupPlace(_FIRST, DeadReason.EXHAUSTED)
+"""The place before the first group: no endpoint has that id. What no endpoint wanted comes next, then the endpoints."""
+
+
+@dataclass(frozen=True, slots=True)
+class DeadGroup:
+    """The dead letters of one endpoint and reason; those that no endpoint wanted are one group without an endpoint.
+
+    `more` says that there are more than `count`.
+    """
+
+    endpoint_id: UUID | None
+    consumer: str | None
+    is_removed: bool
+    reason: DeadReason
+    count: int
+    more: bool
+    oldest_at: datetime
+    newest_at: datetime
+
+    @property
+    def place(self) -> GroupPlace:
+        """Where it stands in the list."""
+        return GroupPlace(self.endpoint_id or _FIRST, self.reason)
+
+
+@dataclass(frozen=True, slots=True)
+class Grouped:
+    """A page of groups, where the next one begins, and the moment that it is of."""
+
+    groups: tuple[DeadGroup, ...]
+    next: GroupPlace | None
+    as_of: datetime
+
+
 @dataclass(frozen=True, slots=True)
 class Picked:
     """What a bulk call is about, the oldest first, and where the next one goes on; None: there is no more of it."""
@@ -90,11 +140,29 @@ class DeadLetters:
         self, tenant: str, wanted: DeadLetterFilter, *, before: DeadPlace = DEAD_NEWEST, limit: int
     ) -> Page[DeadLetter, DeadPlace]:
         """Dead letters of the tenant, those before the place. Raises `UnknownConsumer`."""
+        before = before if wanted.until is None else min(before, DeadPlace(wanted.until, _FIRST))
         async with self._database.snapshot() as connection:
             endpoints = await endpoints_of(connection, tenant, wanted.consumer)
             unrouted: set[UUID] = set()
-            page = await walk(_stretch(connection, tenant, wanted, endpoints, unrouted), before, limit)
+            if wanted.receipt is not None:
+                found = await _of_receipt(connection, tenant, wanted, endpoints, unrouted)
+                page = _cut([place for place in reversed(found) if place < before], limit)
+            else:
+                page = await walk(_stretch(connection, tenant, wanted, endpoints, unrouted), before, limit)
             return Page(await _show(connection, tenant, page.items, unrouted), page.next)
+
+    async def groups(self, tenant: str, *, after: GroupPlace = FIRST_GROUP, limit: int) -> Grouped:
+        """The tenant's dead letters by endpoint and reason, in the order of both, those after the place."""
+        async with self._database.snapshot() as connection:
+            unrouted = await connection.fetchrow(statements.text("group_unrouted"), tenant, MOST_COUNTED_OF_A_GROUP)
+            rows = await connection.fetch(
+                statements.text("group_dead_letters"), tenant, *after, limit + 1, MOST_COUNTED, MOST_COUNTED_OF_A_GROUP
+            )
+        assert unrouted is not None, "it counts"
+        if after == FIRST_GROUP and unrouted["count"]:
+            rows.insert(0, unrouted)
+        groups = tuple(_group(row) for row in rows[:limit])
+        return Grouped(groups, groups[-1].place if len(rows) > limit else None, unrouted["as_of"])
 
 
 async def pick(
@@ -113,9 +181,13 @@ async def pick(
     """
     endpoints = await endpoints_of(connection, tenant, wanted.consumer)
     unrouted: set[UUID] = set()
-    first = DeadPlace(wanted.since or LONG_AGO, UUID(int=0))
-    stretch = _pick_stretch(connection, tenant, wanted, _pick_of(tenant, wanted, endpoints, redrivable), unrouted)
-    page = await walk(stretch, max(first, after or first), limit, PICK_WINDOWS)
+    first = DeadPlace(wanted.since or LONG_AGO, _FIRST)
+    if wanted.receipt is not None:
+        found = await _of_receipt(connection, tenant, wanted, endpoints, unrouted, redrivable)
+        page = _cut([place for place in found if place > (after or first)], limit)
+    else:
+        stretch = _pick_stretch(connection, tenant, wanted, _pick_of(tenant, wanted, endpoints, redrivable), unrouted)
+        page = await walk(stretch, max(first, after or first), limit, PICK_WINDOWS)
     return Picked(
         deliveries=tuple(place.id for place in page.items if place.id not in unrouted),
         unrouted=tuple(place.id for place in page.items if place.id in unrouted),
@@ -161,7 +233,11 @@ def _pick_stretch(
         row = await connection.fetchrow(
             statements.text(name), tenant, *after, window, most, kind.exact, kind.prefix, *more
         )
-        return _read(row, unrouted)
+        floor, places = _read(row, unrouted)
+        if wanted.until is None:
+            return floor, places
+        is_over = floor is not None and floor.at >= wanted.until
+        return None if is_over else floor, [place for place in places if place.at < wanted.until]
 
     return read
 
@@ -196,6 +272,43 @@ def _stretch(
         return _read(row, unrouted)
 
     return read
+
+
+async def _of_receipt(
+    connection: Connection,
+    tenant: str,
+    wanted: DeadLetterFilter,
+    endpoints: list[UUID] | None,
+    unrouted: set[UUID],
+    redrivable: RuleSet | None = None,
+) -> list[DeadPlace]:
+    """The places of a receipt's dead letters, the oldest first: they are few, so there is no walk."""
+    kind = types(wanted.type)
+    rows = await connection.fetch(
+        statements.text("find_dead_letters_of_receipt"),
+        tenant,
+        wanted.receipt,
+        *ids.delivery_range(wanted.receipt or _FIRST),
+        kind.exact,
+        kind.prefix,
+        endpoints,
+        wanted.reason,
+        redrivable is not None,
+        *_routable(tenant, redrivable),
+    )
+    unrouted.update(row["id"] for row in rows if not row["delivery"])
+    since, until = wanted.since or LONG_AGO, wanted.until or DEAD_NEWEST.at
+    return [DeadPlace(row["at"], row["id"]) for row in rows if since <= row["at"] < until]
+
+
+def _cut(places: Sequence[DeadPlace], limit: int) -> Page[DeadPlace, DeadPlace]:
+    """The first page of what is left of a list."""
+    return Page(tuple(places[:limit]), places[limit - 1] if len(places) > limit else None)
+
+
+def _group(row: asyncpg.Record) -> DeadGroup:
+    told = {name: row[name] for name in DeadGroup.__slots__}
+    return DeadGroup(**{**told, "reason": DeadReason(row["reason"])})
 
 
 def _read(row: asyncpg.Record | None, unrouted: set[UUID]) -> tuple[DeadPlace | None, Sequence[DeadPlace]]:

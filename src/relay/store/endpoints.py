@@ -8,7 +8,7 @@ by rules older than a change that was answered.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from uuid import UUID
 
 import asyncpg
@@ -30,7 +30,7 @@ from relay.domain.endpoint import (
 from relay.domain.secret import Secret
 from relay.store import audit, rules, statements
 from relay.store.database import Connection, Database
-from relay.store.faults import NameTaken
+from relay.store.faults import EndpointChanged, NameTaken
 from relay.store.keys import put_away
 from relay.store.rules import Snapshot
 from relay.store.tenants import hold_tenant
@@ -84,22 +84,28 @@ class Endpoints:
             row = await connection.fetchrow(statements.text("get_endpoint"), tenant, endpoint_id)
         return _endpoint(row) if row else None
 
-    async def list(self, tenant: str, *, before: UUID = NEWEST, limit: int) -> list[Endpoint]:
-        """The tenant's endpoints, newest first, those older than `before`."""
+    async def list(
+        self, tenant: str, *, state: EndpointState | None = None, before: UUID = NEWEST, limit: int
+    ) -> list[Endpoint]:
+        """The tenant's endpoints, newest first, those older than `before`, of one state or of each."""
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("list_endpoints"), tenant, before, limit)
+            rows = await connection.fetch(statements.text("list_endpoints"), tenant, before, limit, state)
         return [_endpoint(row) for row in rows]
 
-    async def update(self, tenant: str, endpoint_id: UUID, change: ConfigChange) -> Endpoint | None:
+    async def update(
+        self, tenant: str, endpoint_id: UUID, change: ConfigChange, *, revisions: Collection[int] | None = None
+    ) -> Endpoint | None:
         """Apply a change to the newest configuration under its row lock; None if there is no such endpoint.
 
-        Raises `NameTaken`, and whatever `change` raises for a configuration that it refuses.
+        Raises `EndpointChanged` where `revisions` are named and it has none of them, `NameTaken`, and whatever `change`
+        raises for a configuration that it refuses.
         """
         async with self._database.transaction() as connection:
             await connection.execute(statements.text("lock_lane"), tenant, endpoint_id)
             row = await connection.fetchrow(statements.text("lock_endpoint"), tenant, endpoint_id)
             if row is None:
                 return None
+            _require_revision(row, revisions)
             old = _endpoint(row).config
             config = change(old)
             if config.url != row["url"]:
@@ -144,13 +150,24 @@ class Endpoints:
         return _endpoint(row)
 
     async def rotate_secret(
-        self, tenant: str, endpoint_id: UUID, *, secret_id: UUID, secret: Secret, overlap_seconds: float
+        self,
+        tenant: str,
+        endpoint_id: UUID,
+        *,
+        secret_id: UUID,
+        secret: Secret,
+        overlap_seconds: float,
+        revisions: Collection[int] | None = None,
     ) -> Endpoint | None:
-        """Put a new secret in force; the one before signs beside it for the overlap. None if not there."""
+        """Put a new secret in force; the one before signs beside it for the overlap. None if not there.
+
+        Raises `EndpointChanged` where `revisions` are named and, under its row lock, it has none of them.
+        """
         async with self._database.transaction() as connection:
             locked = await connection.fetchrow(statements.text("lock_endpoint"), tenant, endpoint_id)
             if locked is None:
                 return None
+            _require_revision(locked, revisions)
             await put_away(connection, self._vault, secret_id, secret)
             credential = credential_of(Transport(locked["transport"]), secret)
             row = await connection.fetchrow(
@@ -266,6 +283,11 @@ async def _unique(connection: Connection, statement: str, *arguments: object) ->
     return row
 
 
+def _require_revision(locked: asyncpg.Record, revisions: Collection[int] | None) -> None:
+    if revisions is not None and locked["revision"] not in revisions:
+        raise EndpointChanged
+
+
 def _at_most(limit: float, seconds: float | None) -> float | None:
     return None if seconds is None else min(seconds, limit)
 
@@ -288,6 +310,7 @@ def _endpoint(row: asyncpg.Record) -> Endpoint:
     return Endpoint(
         id=row["id"],
         tenant=row["tenant"],
+        revision=row["revision"],
         config=EndpointConfig(
             name=row["name"],
             url=row["url"],

@@ -80,6 +80,10 @@ class NoSuchTenant(Exception):
     """There is no tenant of that id. Nothing is changed."""
 
 
+class EndpointChanged(Exception):
+    """The endpoint has another revision than those that a change was meant for."""
+
+
 class NameTaken(Exception):
     """Another endpoint of the tenant has that name."""
 

@@ -37,12 +37,14 @@ class ReceiptFilter:
 
 @dataclass(frozen=True, slots=True)
 class DeadLetterFilter:
-    """Which dead letters: `type` is a pattern as endpoints have them, `since` is included."""
+    """Which dead letters: `type` is a pattern as endpoints have them, `since` is included and `until` is not."""
 
     consumer: str | None = None
     reason: DeadReason | None = None
     type: str | None = None
     since: datetime | None = None
+    until: datetime | None = None
+    receipt: UUID | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,6 +6,7 @@ Owns the housekeeping statements. Invariant: at most one process at a time holds
 from __future__ import annotations
 
 import asyncio
+import json
 import math
 import sys
 from collections.abc import AsyncIterator
@@ -43,6 +44,9 @@ PRESENT_SECONDS = 30.0
 
 FORGOTTEN_AFTER_SECONDS = 3600.0
 """A process that has not reported for so long is forgotten."""
+
+MOST_HEARTBEATS = 100
+"""How many processes are told of."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,6 +99,7 @@ class Reporting:
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
         self._lost = asyncio.Event()
+        self._oldest_open: dict[str, float] = {}
         connection.add_termination_listener(lambda _: self._lost.set())
 
     async def lost(self) -> None:
@@ -115,6 +120,8 @@ class Reporting:
         dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=bound)
         breakers = await connection.fetch(statements.text("open_breakers"), timeout=bound)
         assert row is not None, "an aggregate answers one row"
+        ages = json.loads(row["oldest_owed_ages"] or "{}")
+        self._oldest_open = {tenant: max(age, 0.0) for tenant, age in ages.items()}
         return QueueMeasured(
             pending=row["pending"],
             in_flight=row["in_flight"],
@@ -122,7 +129,7 @@ class Reporting:
             dead=row["dead"],
             # nothing open is late where every lane with something pending is paused, disabled or removed
             oldest_pending_age=max(late or 0.0, 0.0) if row["pending"] else math.nan,
-            oldest_open_receipt_age=max(row["oldest_owed_age"] or 0.0, 0.0),
+            oldest_open_receipt_age=max(self._oldest_open.values(), default=0.0),
             dead_by_consumer=tuple((each[0], each[1]) for each in dead),
             open_breakers=tuple(each[0] for each in breakers),
             default_partition_rows=row["default_partition_rows"],
@@ -133,6 +140,27 @@ class Reporting:
             ),
             unaccounted=row["unaccounted"],
         )
+
+    async def keep_oldest_open(self) -> None:
+        """Keep, for each tenant that has any, how old its oldest open receipt was when that was measured last."""
+        oldest = self._oldest_open
+        await self._connection.execute(
+            statements.text("keep_oldest_open"), list(oldest), list(oldest.values()), timeout=MEASURING_SECONDS
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Heartbeat:
+    """A process that has reported, and how many seconds ago it last did."""
+
+    process: UUID
+    kind: str
+    seconds: float
+
+    @property
+    def is_present(self) -> bool:
+        """Whether that was lately."""
+        return self.seconds < PRESENT_SECONDS
 
 
 class Health:
@@ -196,6 +224,12 @@ class Health:
         async with self._database.connection() as connection:
             count: int = await connection.fetchval(statements.text("count_present"), kind, PRESENT_SECONDS)
         return count
+
+    async def heartbeats(self) -> tuple[Heartbeat, ...]:
+        """The processes that reported within the last hour; of very many, some."""
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("list_heartbeats"), MOST_HEARTBEATS)
+        return tuple(Heartbeat(*row) for row in rows)
 
     async def instant(self) -> datetime:
         """The database's instant while it answers."""

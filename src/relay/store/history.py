@@ -52,9 +52,15 @@ class History:
         self._database = database
 
     async def receipts(
-        self, tenant: str, wanted: ReceiptFilter, *, before: UUID = NEWEST, limit: int
+        self,
+        tenant: str,
+        wanted: ReceiptFilter,
+        *,
+        before: UUID = NEWEST,
+        limit: int,
+        deliveries: int = MOST_DELIVERIES,
     ) -> Page[ReceiptView, UUID]:
-        """Receipts of the tenant, those before the place, each with its first `MOST_DELIVERIES` deliveries.
+        """Receipts of the tenant, those before the place, each with so many of its first deliveries.
 
         Raises `UnknownConsumer`.
         """
@@ -65,7 +71,7 @@ class History:
             stretch = _stretch(connection, chosen, tenant, first)
             windows = (limit + 1,) if chosen.arguments == _EVERYTHING else WINDOWS
             page = await walk(stretch, before, limit, windows)
-            return Page(await _show(connection, tenant, page.items), page.next)
+            return Page(await _show(connection, tenant, page.items, deliveries), page.next)
 
     async def deliveries(
         self, tenant: str, endpoint: UUID, *, status: DeliveryStatus | None = None, before: UUID = NEWEST, limit: int
@@ -125,14 +131,14 @@ def _stretch(connection: Connection, chosen: _Walk, tenant: str, first: UUID) ->
     return read
 
 
-async def _show(connection: Connection, tenant: str, receipts: Sequence[UUID]) -> tuple[ReceiptView, ...]:
+async def _show(connection: Connection, tenant: str, receipts: Sequence[UUID], most: int) -> tuple[ReceiptView, ...]:
     if not receipts:
         return ()
     rows = await connection.fetch(statements.text("show_receipts"), tenant, receipts)
+    if not most:
+        return tuple(receipt_view(row, ()) for row in rows)
     deliveries: dict[UUID, list[DeliveryView]] = defaultdict(list)
-    for row in await connection.fetch(
-        statements.text("show_deliveries_of_receipts"), tenant, receipts, MOST_DELIVERIES
-    ):
+    for row in await connection.fetch(statements.text("show_deliveries_of_receipts"), tenant, receipts, most):
         deliveries[row["receipt_id"]].append(delivery_view(row))
     of = {delivery.id: receipt for receipt, owed in deliveries.items() for delivery in owed}
     past: dict[UUID, list[PastGeneration]] = defaultdict(list)

@@ -24,6 +24,7 @@ from relay.store import audit, statements
 from relay.store.database import Connection, Database
 from relay.store.faults import NameTaken, NoSuchTenant
 from relay.store.keys import put_away
+from relay.store.signals import forget_tenant
 from relay.store.vault import Vault
 
 
@@ -333,6 +334,7 @@ class Issuer:
         async with self._changing(tenant, seen, ends=True) as connection:
             if await connection.fetchval(statements.text("remove_tenant"), tenant) is None:
                 raise TenantInUse
+            await forget_tenant(connection, tenant)
             await self._enter(connection, tenant, AuditAction.TENANT_REMOVE, tenant)
 
     async def is_open(self) -> bool:

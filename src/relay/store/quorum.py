@@ -111,6 +111,12 @@ async def look(connection: Connection, log_to: LogPlace | None = None, *, awaits
     return _sight(row, connection.get_server_pid())
 
 
+async def see(database: Database) -> Sight:
+    """Look at the server, whatever it promises. Raises `StoreUnavailable`."""
+    async with database.connection() as connection:
+        return await look(connection)
+
+
 async def examine(database: Database, quorum: int, *, awaits: bool = False) -> Sight:
     """Look at a server that is to keep such a quorum. Raises `QuorumNotPromised` if it is not set to."""
     async with database.connection() as connection:

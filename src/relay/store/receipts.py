@@ -46,6 +46,7 @@ class DeliveryView:
     awaits_ack: bool
     was_received: bool
     endpoint_state: EndpointState
+    endpoint_removed: bool
     held_reason: str | None
     held_until: datetime | None
 
@@ -191,6 +192,7 @@ def delivery_view(row: asyncpg.Record) -> DeliveryView:
         awaits_ack=row["received_at"] is not None and row["status"] == DeliveryStatus.IN_FLIGHT,
         was_received=row["received_at"] is not None,
         endpoint_state=EndpointState(row["endpoint_status"]),
+        endpoint_removed=row["endpoint_removed"],
         held_reason=row["held_reason"] if held else None,
         held_until=row["held_until"] if held else None,
     )

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
-from datetime import date
+from datetime import date, datetime
 from typing import NamedTuple
 from uuid import UUID
 
@@ -179,7 +179,7 @@ class Redrive:
         picked = await pick(self._connection, self._tenant, wanted, limit=limit, after=after, redrivable=rules)
         if dry_run:
             return Counted(picked.count, picked.next is not None, picked.next)
-        counted = await self._redrive_picked(picked, rules, after)
+        counted = await self._redrive_picked(picked, rules, after, wanted.until)
         await self._enter_bulk(AuditAction.DEAD_LETTERS_REDRIVE, wanted, counted)
         return counted
 
@@ -194,7 +194,7 @@ class Redrive:
         if dry_run:
             return Counted(picked.count, picked.next is not None, picked.next)
         rows = await self._connection.fetch(
-            statements.text("discard_deliveries"), self._tenant, list(picked.deliveries)
+            statements.text("discard_deliveries"), self._tenant, list(picked.deliveries), wanted.until
         )
         given_up = Counter(row["receipt_id"] for row in rows)
         held = await self._lock({*given_up, *picked.unrouted})
@@ -207,18 +207,27 @@ class Redrive:
         await self._enter_bulk(AuditAction.DEAD_LETTERS_DISCARD, wanted, counted)
         return counted
 
+    async def as_of(self) -> datetime:
+        """The moment of these changes, by the database's clock: what died by then has died before it."""
+        moment: datetime = await self._connection.fetchval(statements.text("moment_of_change"))
+        return moment
+
     async def _enter_bulk(self, action: AuditAction, wanted: DeadLetterFilter, counted: Counted) -> None:
         """What found nothing has changed nothing."""
         if counted.count:
             asked = {name: value for name, value in asdict(wanted).items() if value is not None}
-            await self._enter(action, None, {"count": counted.count, **asked})
+            receipt = asked.pop("receipt", None)
+            subject = None if receipt is None else ids.write(ids.RECEIPT, receipt)
+            await self._enter(action, subject, {"count": counted.count, **asked})
 
     async def _enter(self, action: AuditAction, subject: str | None, details: Mapping[str, object]) -> None:
         await audit.append(self._connection, self._author, self._tenant, action, subject, details=details)
 
-    async def _redrive_picked(self, picked: Picked, rules: RuleSet, after: DeadPlace | None) -> Counted:
+    async def _redrive_picked(
+        self, picked: Picked, rules: RuleSet, after: DeadPlace | None, until: datetime | None
+    ) -> Counted:
         rows = await self._connection.fetch(
-            statements.text("redrive_deliveries"), self._tenant, list(picked.deliveries), "dead"
+            statements.text("redrive_deliveries"), self._tenant, list(picked.deliveries), "dead", until
         )
         held = await self._lock({*(row["receipt_id"] for row in rows), *picked.unrouted})
         await self._reopen(rows)
@@ -230,7 +239,7 @@ class Redrive:
 
     async def _redrive(self, deliveries: Sequence[UUID], which: str) -> tuple[Redriven, ...]:
         rows = await self._connection.fetch(
-            statements.text("redrive_deliveries"), self._tenant, list(deliveries), which
+            statements.text("redrive_deliveries"), self._tenant, list(deliveries), which, None
         )
         await self._lock({row["receipt_id"] for row in rows})
         await self._reopen(rows)

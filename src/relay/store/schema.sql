@@ -609,6 +609,86 @@ CREATE FUNCTION public.first_due(p_endpoint uuid, p_from timestamp with time zon
     order by d.due_at limit 1
 $$;
 
+CREATE FUNCTION public.group_dead_letters(p_tenant text, p_endpoint uuid, p_reason public.dead_reason, p_groups integer, p_in_all integer, p_of_each integer) RETURNS TABLE(endpoint_id uuid, consumer text, is_removed boolean, reason text, count bigint, more boolean, oldest_at timestamp with time zone, newest_at timestamp with time zone)
+    LANGUAGE plpgsql STABLE
+    SET enable_sort TO 'off'
+    SET enable_incremental_sort TO 'off'
+    SET enable_bitmapscan TO 'off'
+    AS $$
+#variable_conflict use_column
+begin
+    return query
+    with recursive groups (endpoint_id, dead_reason, place) as (
+        (select d.endpoint_id, d.dead_reason, 1 from deliveries d
+         where (d.tenant, d.endpoint_id, d.dead_reason) > (p_tenant, p_endpoint, p_reason) and d.tenant <= p_tenant
+           and d.status = 'dead' and d.discarded_at is null
+         order by d.tenant, d.endpoint_id, d.dead_reason, d.dead_at limit 1)
+        union all
+        select n.endpoint_id, n.dead_reason, g.place + 1
+        from groups g
+        cross join lateral (
+            select d.endpoint_id, d.dead_reason from deliveries d
+            where (d.tenant, d.endpoint_id, d.dead_reason) > (p_tenant, g.endpoint_id, g.dead_reason) and d.tenant <= p_tenant
+              and d.status = 'dead' and d.discarded_at is null
+            order by d.tenant, d.endpoint_id, d.dead_reason, d.dead_at limit 1
+        ) n
+        where g.place < p_groups
+    ), share as materialized (
+        select least(p_of_each::bigint, p_in_all::bigint / greatest(count(*), 1)) as most from groups
+    )
+    select g.endpoint_id, e.name as consumer, e.removed_at is not null as is_removed, g.dead_reason::text as reason,
+           least(c.count, s.most) as count, c.count > s.most as more, o.dead_at as oldest_at, n.dead_at as newest_at
+    from groups g
+    cross join share s
+    cross join lateral (select e0.name, e0.removed_at from endpoints e0 where e0.id = g.endpoint_id offset 0) e
+    cross join lateral (
+        select count(*) from (
+            select from deliveries d
+            where (d.tenant, d.endpoint_id, d.dead_reason) >= (p_tenant, g.endpoint_id, g.dead_reason)
+              and (d.tenant, d.endpoint_id, d.dead_reason) <= (p_tenant, g.endpoint_id, g.dead_reason)
+              and d.status = 'dead' and d.discarded_at is null
+            order by d.tenant, d.endpoint_id, d.dead_reason, d.dead_at limit s.most + 1
+        ) counted
+    ) c
+    cross join lateral (
+        select d.dead_at from deliveries d
+        where (d.tenant, d.endpoint_id, d.dead_reason) >= (p_tenant, g.endpoint_id, g.dead_reason)
+          and (d.tenant, d.endpoint_id, d.dead_reason) <= (p_tenant, g.endpoint_id, g.dead_reason)
+          and d.status = 'dead' and d.discarded_at is null
+        order by d.tenant, d.endpoint_id, d.dead_reason, d.dead_at limit 1
+    ) o
+    cross join lateral (
+        select d.dead_at from deliveries d
+        where (d.tenant, d.endpoint_id, d.dead_reason) >= (p_tenant, g.endpoint_id, g.dead_reason)
+          and (d.tenant, d.endpoint_id, d.dead_reason) <= (p_tenant, g.endpoint_id, g.dead_reason)
+          and d.status = 'dead' and d.discarded_at is null
+        order by d.tenant desc, d.endpoint_id desc, d.dead_reason desc, d.dead_at desc limit 1
+    ) n
+    order by g.place;
+end $$;
+
+CREATE FUNCTION public.group_unrouted(p_tenant text, p_most integer) RETURNS TABLE(endpoint_id uuid, consumer text, is_removed boolean, reason text, count bigint, more boolean, oldest_at timestamp with time zone, newest_at timestamp with time zone, as_of timestamp with time zone)
+    LANGUAGE plpgsql STABLE
+    SET enable_sort TO 'off'
+    SET enable_incremental_sort TO 'off'
+    SET enable_bitmapscan TO 'off'
+    AS $$
+#variable_conflict use_column
+begin
+    return query
+    with counted as materialized (
+        select r.unrouted_at as at from receipts r
+        where (r.tenant, r.unrouted_at) >= (p_tenant, '-infinity'::timestamptz) and r.tenant <= p_tenant and r.unrouted_at is not null
+        order by r.tenant, r.unrouted_at, r.id limit p_most::bigint + 1
+    )
+    select null::uuid as endpoint_id, null::text as consumer, false as is_removed, 'no_route' as reason,
+           least(count(*), p_most) as count, count(*) > p_most as more, min(c.at) as oldest_at,
+           (select r.unrouted_at from receipts r where r.tenant = p_tenant and r.unrouted_at is not null
+            order by r.tenant desc, r.unrouted_at desc, r.id desc limit 1) as newest_at,
+           now() as as_of
+    from counted c;
+end $$;
+
 CREATE FUNCTION public.is_doubtful(s public.endpoint_state, p_breaker boolean, p_now timestamp with time zone) RETURNS boolean
     LANGUAGE sql STABLE
     AS $$
@@ -667,6 +747,31 @@ CREATE FUNCTION public.looked_at(p_before timestamp with time zone, p_now timest
     AS $$
     select case when p_before > p_now + interval '1 minute' then p_now else greatest(p_before, p_now) end
 $$;
+
+CREATE FUNCTION public.note_dead_letter() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$ begin
+    insert into dead_letters_noted (tenant, endpoint_id, reason) values (new.tenant, new.endpoint_id, new.dead_reason);
+    return null;
+end $$;
+
+CREATE FUNCTION public.note_unrouted() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$ begin
+    insert into dead_letters_noted (tenant, reason) values (new.tenant, 'no_route');
+    return null;
+end $$;
+
+CREATE FUNCTION public.note_unrouted_anew() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$ begin
+    if old.void_at is null and new.void_at is not null and old.unrouted_at is not null then
+        insert into dead_letters_noted (at, tenant, reason, letters) values (old.unrouted_at, old.tenant, 'no_route', -1);
+    elsif old.void_at is not null and new.void_at is null and new.unrouted_at is not null then
+        insert into dead_letters_noted (tenant, reason) values (new.tenant, 'no_route');
+    end if;
+    return null;
+end $$;
 
 CREATE FUNCTION public.opens_at(e public.endpoints, s public.endpoint_state, p_breaker boolean) RETURNS timestamp with time zone
     LANGUAGE sql STABLE
@@ -1217,6 +1322,13 @@ begin
         from unnest(p_receipts) as v (id) left join receipts r on r.id = v.id;
 end $$;
 
+CREATE TABLE public.acks_counted (
+    tenant text NOT NULL,
+    at timestamp with time zone NOT NULL,
+    acks bigint NOT NULL
+)
+WITH (fillfactor='50');
+
 CREATE TABLE public.audit (
     id uuid NOT NULL,
     at timestamp with time zone DEFAULT now() NOT NULL,
@@ -1229,6 +1341,57 @@ CREATE TABLE public.audit (
     changes jsonb DEFAULT '[]'::jsonb NOT NULL,
     details jsonb DEFAULT '{}'::jsonb NOT NULL,
     CONSTRAINT audit_actor_check CHECK ((actor <> ''::text))
+);
+
+CREATE TABLE public.commit_days (
+    day date NOT NULL,
+    commits bigint NOT NULL,
+    p50 double precision NOT NULL,
+    p99 double precision NOT NULL,
+    low double precision NOT NULL,
+    high double precision NOT NULL
+);
+
+CREATE TABLE public.commit_minutes (
+    minute timestamp with time zone NOT NULL,
+    commits bigint NOT NULL,
+    counts integer[] NOT NULL
+)
+WITH (fillfactor='50');
+
+CREATE TABLE public.console_sessions (
+    token_sha256 bytea NOT NULL,
+    secret_sha256 bytea NOT NULL,
+    tenant text,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    expires_at timestamp with time zone NOT NULL,
+    CONSTRAINT console_sessions_secret_sha256_check CHECK ((octet_length(secret_sha256) = 32)),
+    CONSTRAINT console_sessions_token_sha256_check CHECK ((octet_length(token_sha256) = 32))
+);
+
+CREATE TABLE public.dead_letter_days (
+    tenant text NOT NULL,
+    day date NOT NULL,
+    consumer text NOT NULL,
+    letters bigint NOT NULL,
+    low bigint NOT NULL,
+    high bigint NOT NULL
+);
+
+CREATE TABLE public.dead_letter_minutes (
+    tenant text NOT NULL,
+    minute timestamp with time zone NOT NULL,
+    consumer text NOT NULL,
+    reason public.dead_reason NOT NULL,
+    letters bigint NOT NULL
+);
+
+CREATE TABLE public.dead_letters_noted (
+    at timestamp with time zone DEFAULT now() NOT NULL,
+    tenant text NOT NULL,
+    endpoint_id uuid,
+    reason public.dead_reason NOT NULL,
+    letters smallint DEFAULT 1 NOT NULL
 );
 
 CREATE TABLE public.deliveries (
@@ -1423,6 +1586,13 @@ CREATE TABLE public.old_days (
     swept_at timestamp with time zone
 );
 
+CREATE TABLE public.open_receipt_days (
+    tenant text NOT NULL,
+    day date NOT NULL,
+    oldest real[] NOT NULL
+)
+WITH (fillfactor='50');
+
 CREATE TABLE public.past_generations (
     delivery_id uuid NOT NULL,
     generation integer NOT NULL,
@@ -1528,7 +1698,8 @@ CREATE VIEW public.shown_deliveries AS
         CASE
             WHEN (g.gate <> 'endpoint_concurrency'::text) THEN public.opens_at(e.*, s.*, true)
             ELSE NULL::timestamp with time zone
-        END AS held_until
+        END AS held_until,
+    (e.removed_at IS NOT NULL) AS endpoint_removed
    FROM (((public.deliveries d
      JOIN public.endpoints e ON ((e.id = d.endpoint_id)))
      JOIN public.endpoint_state s ON ((s.endpoint_id = d.endpoint_id)))
@@ -1590,8 +1761,26 @@ ALTER TABLE ONLY public.delivery_attempts ATTACH PARTITION public.delivery_attem
 
 ALTER TABLE ONLY public.journal ATTACH PARTITION public.journal_default DEFAULT;
 
+ALTER TABLE ONLY public.acks_counted
+    ADD CONSTRAINT acks_counted_pkey PRIMARY KEY (tenant, at);
+
 ALTER TABLE ONLY public.audit
     ADD CONSTRAINT audit_pkey PRIMARY KEY (id);
+
+ALTER TABLE ONLY public.commit_days
+    ADD CONSTRAINT commit_days_pkey PRIMARY KEY (day);
+
+ALTER TABLE ONLY public.commit_minutes
+    ADD CONSTRAINT commit_minutes_pkey PRIMARY KEY (minute);
+
+ALTER TABLE ONLY public.console_sessions
+    ADD CONSTRAINT console_sessions_pkey PRIMARY KEY (token_sha256);
+
+ALTER TABLE ONLY public.dead_letter_days
+    ADD CONSTRAINT dead_letter_days_pkey PRIMARY KEY (tenant, day, consumer);
+
+ALTER TABLE ONLY public.dead_letter_minutes
+    ADD CONSTRAINT dead_letter_minutes_pkey PRIMARY KEY (tenant, minute, consumer, reason);
 
 ALTER TABLE ONLY public.deliveries
     ADD CONSTRAINT deliveries_pkey PRIMARY KEY (id);
@@ -1647,6 +1836,9 @@ ALTER TABLE ONLY public.last_verification
 ALTER TABLE ONLY public.old_days
     ADD CONSTRAINT old_days_pkey PRIMARY KEY (day);
 
+ALTER TABLE ONLY public.open_receipt_days
+    ADD CONSTRAINT open_receipt_days_pkey PRIMARY KEY (tenant, day);
+
 ALTER TABLE ONLY public.past_generations
     ADD CONSTRAINT past_generations_pkey PRIMARY KEY (delivery_id, generation);
 
@@ -1683,13 +1875,25 @@ ALTER TABLE ONLY public.tenants
 ALTER TABLE ONLY public.versions
     ADD CONSTRAINT versions_pkey PRIMARY KEY (singleton);
 
+CREATE INDEX acks_counted_at ON public.acks_counted USING btree (at);
+
 CREATE INDEX audit_of_all ON public.audit USING btree (at, id);
 
 CREATE INDEX audit_page ON public.audit USING btree (tenant, at, id);
 
+CREATE INDEX console_sessions_expiry ON public.console_sessions USING btree (expires_at);
+
+CREATE INDEX dead_letter_days_day ON public.dead_letter_days USING btree (day);
+
+CREATE INDEX dead_letter_minutes_minute ON public.dead_letter_minutes USING btree (minute);
+
+CREATE INDEX dead_letters_noted_tenant ON public.dead_letters_noted USING btree (tenant, at);
+
 CREATE INDEX deliveries_dead ON public.deliveries USING btree (tenant, dead_at, id) INCLUDE (receipt_id, endpoint_id) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));
 
 CREATE INDEX deliveries_dead_endpoint ON public.deliveries USING btree (endpoint_id, dead_at, id) INCLUDE (receipt_id, dead_reason) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));
+
+CREATE INDEX deliveries_dead_group ON public.deliveries USING btree (tenant, endpoint_id, dead_reason, dead_at) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));
 
 CREATE INDEX deliveries_dead_reason ON public.deliveries USING btree (tenant, dead_reason, dead_at, id) INCLUDE (receipt_id, endpoint_id) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));
 
@@ -1702,6 +1906,8 @@ CREATE INDEX deliveries_owed ON public.deliveries USING btree (tenant, id) WHERE
 CREATE INDEX deliveries_pending ON public.deliveries USING btree (endpoint_id, due_at) WHERE (status = 'pending'::public.delivery_status);
 
 CREATE INDEX deliveries_received ON public.deliveries USING btree (received_at) WHERE ((status = 'in_flight'::public.delivery_status) AND (received_at IS NOT NULL));
+
+CREATE INDEX deliveries_troubled ON public.deliveries USING btree (endpoint_id, claimed_at) WHERE ((attempts > 1) OR ((attempts = 1) AND (status = ANY (ARRAY['pending'::public.delivery_status, 'dead'::public.delivery_status]))));
 
 CREATE INDEX endpoint_state_breaker ON public.endpoint_state USING btree (endpoint_id) WHERE (breaker <> 'closed'::public.breaker_status);
 
@@ -1726,6 +1932,8 @@ CREATE UNIQUE INDEX keys_name ON public.keys USING btree (tenant, name) WHERE (r
 CREATE INDEX keys_page ON public.keys USING btree (tenant, id) WHERE (revoked_at IS NULL);
 
 CREATE INDEX keys_source ON public.keys USING btree (source_id);
+
+CREATE INDEX open_receipt_days_day ON public.open_receipt_days USING btree (day);
 
 CREATE INDEX receipts_event ON public.receipts USING btree (tenant, event_id, id) WHERE (event_id <> ('evt_'::text || replace((id)::text, '-'::text, ''::text)));
 
@@ -1759,7 +1967,13 @@ ALTER INDEX public.journal_partition_number_day_key ATTACH PARTITION public.jour
 
 ALTER INDEX public.journal_pkey ATTACH PARTITION public.journal_default_pkey;
 
+CREATE TRIGGER a_dead_letter_is_noted AFTER UPDATE OF status ON public.deliveries FOR EACH ROW WHEN (((new.status = 'dead'::public.delivery_status) AND (old.status <> 'dead'::public.delivery_status))) EXECUTE FUNCTION public.note_dead_letter();
+
 CREATE TRIGGER an_endpoint_has_one_state BEFORE INSERT ON public.endpoint_state FOR EACH ROW EXECUTE FUNCTION public.refuse_second_state();
+
+CREATE TRIGGER an_unrouted_event_is_noted AFTER INSERT ON public.receipts FOR EACH ROW WHEN ((new.unrouted_at IS NOT NULL)) EXECUTE FUNCTION public.note_unrouted();
+
+CREATE TRIGGER an_unrouted_event_is_noted_anew AFTER UPDATE OF void_at ON public.receipts FOR EACH ROW WHEN ((old.void_at IS DISTINCT FROM new.void_at)) EXECUTE FUNCTION public.note_unrouted_anew();
 
 CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON public.audit FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_rewriting();
 

@@ -30,9 +30,13 @@ class SignedRequests:
         self._database = database
 
     async def claim(
-        self, requests: Sequence[tuple[SignedRequest, bytes]], names: Collection[tuple[str, str, str]] = ()
+        self,
+        requests: Sequence[tuple[SignedRequest, bytes]],
+        names: Collection[tuple[str, str, str]] = (),
+        *,
+        seconds: float = KEPT_SECONDS,
     ) -> dict[SignedRequest, bytes]:
-        """Take these for good, each with its fingerprint, no two of them alike; answers whose fingerprint each has.
+        """Take these for so long, each with its fingerprint, no two of them alike; answers whose fingerprint each has.
 
         Of the `names` that they bear, each of a tenant and a source, those that are remembered are remembered as long
         as the requests: nothing that is signed alike finds one free. Raises `StoreUnavailable`.
@@ -40,7 +44,5 @@ class SignedRequests:
         arguments = [[*column] for column in zip(*((*request, mark) for request, mark in requests), strict=True)]
         kept = [[*column] for column in zip(*names, strict=True)] or [[], [], []]
         async with self._database.connection() as connection:
-            rows = await connection.fetch(
-                statements.text("claim_signed_requests"), *arguments, float(KEPT_SECONDS), *kept
-            )
+            rows = await connection.fetch(statements.text("claim_signed_requests"), *arguments, float(seconds), *kept)
         return {SignedRequest(tenant, source, digest): mark for tenant, source, digest, mark in rows}

@@ -60,6 +60,10 @@ class Caller:
         return self.home or self.tenant
 
 
+SPOKEN_FOR = "relay.spoken_for"
+"""The key in an ASGI scope of the `Caller` whom a room of this process found itself, and speaks for. Nothing that comes
+over a socket can stand there."""
+
 ANONYMOUS = Caller("acct_default", "anonymous", "anonymous", held({Scope.OPERATOR}))
 """Everybody, as long as no credential is configured. The first migration writes both names."""
 
@@ -159,6 +163,11 @@ REVOKED = Problem(ErrorCode.CREDENTIAL_INVALID, "the credential is unknown, revo
 MISSING = Problem(
     ErrorCode.CREDENTIAL_MISSING,
     "send a key as `Authorization: Bearer <secret>`, sign the request as its source, or show its client certificate",
+)
+FROM_ELSEWHERE = Problem(
+    ErrorCode.CREDENTIAL_MISSING,
+    "without keys Relay answers this machine by its own name or address, and no page from elsewhere;"
+    " make a key, and show it",
 )
 ELSEWHERE = Problem(ErrorCode.SCOPE_MISSING, "the credential is not for that tenant")
 UNSIGNED = Problem(ErrorCode.SIGNATURE_INVALID, "the signature is not that of this source over this timestamp and body")

@@ -48,6 +48,7 @@ class ErrorCode(StrEnum):
     FIRST_KEY = "first_key"
     LAST_KEY = "last_key"
     TENANT_IN_USE = "tenant_in_use"
+    PRECONDITION_FAILED = "precondition_failed"
     PAYLOAD_TOO_LARGE = "payload_too_large"
     CONTENT_TYPE = "content_type"
     SCHEMA_VIOLATION = "schema_violation"
@@ -141,6 +142,11 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ),
     ErrorCode.TENANT_IN_USE: ErrorKind(
         409, "Tenant in use", "The tenant still has endpoints, sources or keys: remove those first."
+    ),
+    ErrorCode.PRECONDITION_FAILED: ErrorKind(
+        412,
+        "Precondition failed",
+        "`If-Match` does not name the `ETag` that the endpoint has now. Nothing was changed; read it again.",
     ),
     ErrorCode.PAYLOAD_TOO_LARGE: ErrorKind(
         413,

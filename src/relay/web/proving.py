@@ -18,8 +18,9 @@ from relay.domain.endpoint import SignatureProfile
 from relay.domain.secret import Secret
 from relay.domain.signed import InvalidSignature, Signed, read_signature
 from relay.domain.signing import Signer, prepare
+from relay.web import browsers
 from relay.web.certificates import CLIENT_CERT, Peer, subjects_of
-from relay.web.credentials import UNSIGNED, Caller, Register, in_tenant, read_bearer
+from relay.web.credentials import ANONYMOUS, FROM_ELSEWHERE, UNSIGNED, Caller, Register, in_tenant, read_bearer
 from relay.web.problems import ErrorCode, Problem, Refused, refuse
 
 AUTHORIZATION = b"authorization"
@@ -28,7 +29,7 @@ TIMESTAMP = b"relay-timestamp"
 SIGNATURE = b"relay-signature"
 TENANT = b"relay-tenant"
 
-HEADERS = frozenset({AUTHORIZATION, SOURCE, TIMESTAMP, SIGNATURE, TENANT, CLIENT_CERT})
+HEADERS = frozenset({AUTHORIZATION, SOURCE, TIMESTAMP, SIGNATURE, TENANT, CLIENT_CERT, *browsers.HEADERS})
 """Every header that is looked at here, in lower case."""
 
 Signers = Callable[[UUID], Signer | None]
@@ -87,6 +88,16 @@ class Prover:
         subjects = () if peer is None else self._subjects(peer, headers)
         return await self._prove(await self.register.newest(), Proofs(bearer, None, subjects), headers, read_body)
 
+    async def prove_again(self, secret_sha256: bytes | None, tenant: str | None) -> Caller:
+        """Whose the bearer secret of that digest is by the credentials that are in force now, in the tenant that is
+        named, its own without one; anonymous without a secret, where that is still taken. Raises `Refused`.
+        """
+        credentials = await self.register.newest()
+        judged = self._judge(credentials, Proofs(secret_sha256), tenant, None, b"")
+        if isinstance(judged, Problem):
+            raise Refused(judged)
+        return judged
+
     def _subjects(self, peer: Peer, headers: Mapping[bytes, bytes]) -> tuple[str, ...]:
         return subjects_of(peer, headers, self._ambient.now().timestamp())
 
@@ -108,6 +119,8 @@ class Prover:
                 judged = self._judge(newest, proofs, tenant, signed, body or b"")
         if isinstance(judged, Problem):
             raise Refused(judged)
+        if judged.actor == ANONYMOUS.actor and browsers.is_from_elsewhere(headers):
+            raise Refused(FROM_ELSEWHERE)
         digest = None if signed is None or judged.proofs.signed is None else signed.digest(body or b"")
         return Proven(judged, body, digest)
 

@@ -29,6 +29,16 @@ def by_path(exact: Mapping[str, ASGIApp], otherwise: ASGIApp) -> ASGIApp:
     return dispatch
 
 
+def beneath(prefix: str, inside: ASGIApp, otherwise: ASGIApp) -> ASGIApp:
+    """One application of two: requests for the path and what lies beneath it go `inside`, everything else elsewhere."""
+
+    async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
+        is_inside = scope["type"] == "http" and f"{scope['path']}/".startswith(f"{prefix}/")
+        await (inside if is_inside else otherwise)(scope, receive, send)
+
+    return dispatch
+
+
 class Guard:
     """Around an application that reads bodies and answers by itself, as frameworks do.
 

@@ -28,7 +28,7 @@ from relay.cli.reading import read_settings
 from relay.cli.rendering import facts, show, table
 from relay.cli.stdin import agrees, has_somebody
 from relay.cli.streams import Streams
-from relay.cli.waiting import in_passing, lane_note
+from relay.cli.waiting import in_passing, note_of
 
 named = click.argument("endpoint", metavar="ID|NAME")
 
@@ -197,7 +197,7 @@ def test(streams: Streams, endpoint: str) -> None:
         accepted = relay.call("POST", f"{path}/test")
         streams.done(f"the sample event is accepted as {accepted['receipt_id']}")
         with in_passing(streams):
-            if note := lane_note(relay.call("GET", path)):
+            if note := note_of(relay.call("GET", path)):
                 streams.note(note)
     if streams.json:
         streams.document(accepted)

@@ -15,7 +15,7 @@ from typing import Any, TypedDict, TypeVar, Unpack
 import click
 
 from relay.cli.failures import CommandFailed
-from relay.cli.options import example, json_option
+from relay.cli.options import Finite, example, json_option
 from relay.cli.streams import Streams
 from relay.domain.credentials import Proof
 from relay.embedded import EmbeddedFault
@@ -70,7 +70,7 @@ class _Timed(click.ParamType[Share]):
             self.fail(f"{fault}.", param, ctx)
 
 
-SHARE = click.FloatRange(0, 1)
+SHARE = Finite(0, 1)
 TIMED = _Timed()
 
 
@@ -106,10 +106,10 @@ def command() -> None:
 @click.option("--payload-bytes", type=click.IntRange(40), default=500, show_default=True, help="Size of each event.")
 @click.option("--workers", type=click.IntRange(1), default=2, show_default=True, help="Dispatcher processes.")
 @click.option("--gateways", type=click.IntRange(1), default=1, show_default=True, help="Gateway processes.")
-@click.option("--rate", type=click.FloatRange(1), default=4_000.0, show_default=True, help="Posts per second.")
+@click.option("--rate", type=Finite(1), default=4_000.0, show_default=True, help="Posts per second.")
 @click.option(
     "--seconds",
-    type=click.FloatRange(0),
+    type=Finite(0),
     default=15.0,
     show_default=True,
     help="For how long they are posted; 0: not at all.",
@@ -143,8 +143,8 @@ def bench_command(
 
 
 @command.command("steady", epilog=example("relay loadtest steady --rate 500 --seconds 10"))
-@click.option("--rate", type=click.FloatRange(1), default=500.0, show_default=True, help="Posts per second.")
-@click.option("--seconds", type=click.FloatRange(1), default=10.0, show_default=True, help="For how long.")
+@click.option("--rate", type=Finite(1), default=500.0, show_default=True, help="Posts per second.")
+@click.option("--seconds", type=Finite(1), default=10.0, show_default=True, help="For how long.")
 @click.option(
     "--arrivals",
     type=click.Choice([each.value for each in Arrivals]),
@@ -237,7 +237,7 @@ def _load(wanted: _Wanted) -> steady.Load:
 @click.option(
     "--rate",
     "rates",
-    type=click.FloatRange(1),
+    type=Finite(1),
     multiple=True,
     default=[500.0, 2000.0, 4000.0],
     show_default=True,
@@ -245,7 +245,7 @@ def _load(wanted: _Wanted) -> steady.Load:
 )
 @click.option(
     "--seconds",
-    type=click.FloatRange(0),
+    type=Finite(0),
     default=8.0,
     show_default=True,
     help="For how long each steady load; 0: none at all.",
@@ -316,8 +316,8 @@ def _files(what: str) -> Iterator[None]:
 
 
 @command.command("quorum", epilog=example("relay loadtest quorum --rate 200 --seconds 10"))
-@click.option("--rate", type=click.FloatRange(1), default=500.0, show_default=True, help="Posts per second.")
-@click.option("--seconds", type=click.FloatRange(1), default=30.0, show_default=True, help="For how long, each time.")
+@click.option("--rate", type=Finite(1), default=500.0, show_default=True, help="Posts per second.")
+@click.option("--seconds", type=Finite(1), default=30.0, show_default=True, help="For how long, each time.")
 @click.option("--payload-bytes", type=click.IntRange(40), default=500, show_default=True, help="Size of each event.")
 @json_option
 @click.pass_obj
@@ -335,8 +335,8 @@ def quorum_command(streams: Streams, rate: float, seconds: float, payload_bytes:
 
 
 @command.command("fairness", epilog=example("relay loadtest fairness --rate 100 --rounds 1"))
-@click.option("--rate", type=click.FloatRange(1), default=200.0, show_default=True, help="Posts per second.")
-@click.option("--seconds", type=click.FloatRange(1), default=10.0, show_default=True, help="For how long, each time.")
+@click.option("--rate", type=Finite(1), default=200.0, show_default=True, help="Posts per second.")
+@click.option("--seconds", type=Finite(1), default=10.0, show_default=True, help="For how long, each time.")
 @click.option("--healthy", type=click.IntRange(1), default=100, show_default=True, help="Endpoints that answer.")
 @click.option("--owed", type=click.IntRange(1), default=10_000, show_default=True, help="Events owed to the others.")
 @click.option("--dead", type=click.IntRange(1), default=100, show_default=True, help="Dead endpoints.")

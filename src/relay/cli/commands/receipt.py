@@ -17,13 +17,16 @@ import click
 from relay.cli.client import Client, Refused, connect
 from relay.cli.failures import CommandFailed
 from relay.cli.listing import INSTANT, WHEN, length_options, listed
-from relay.cli.options import example, json_option, text_option
+from relay.cli.options import Finite, example, json_option, text_option
 from relay.cli.reading import read_settings
 from relay.cli.receipts import is_settled, line, summary
-from relay.cli.rendering import show
-from relay.cli.story import Story, with_lanes
+from relay.cli.rendering import show, words
+from relay.cli.story import Story
 from relay.cli.streams import Streams
-from relay.cli.waiting import MOST_LANES, PAUSED, find_endpoint, lane_notes
+from relay.cli.waiting import MOST_LANES, Commands, find_endpoint, lane_notes
+from relay.web.story.arrival import unrouted, why
+from relay.web.story.boundaries import with_lanes
+from relay.web.story.gates import PAUSED
 
 PATH = "/v1/receipts"
 
@@ -45,7 +48,7 @@ NOT_FOUND, OVERLOADED = 404, 503
 )
 @click.argument("receipt_id", metavar="[ID]", required=False)
 @click.option("--watch", is_flag=True, help="With ID: wait until it closes, and show what happens meanwhile.")
-@click.option("--timeout", default=3600.0, show_default=True, help="Seconds to watch at most.")
+@click.option("--timeout", type=Finite(0), default=3600.0, show_default=True, help="Seconds to watch at most.")
 @click.option("--state", type=click.Choice(["open", "closed"]), help="List open or closed receipts.")
 @click.option("--type", metavar="PATTERN", help="List those of such events: invoice.paid, or 'invoice.*'.")
 @click.option("--event-id", metavar="ID", help="List those with this id of the sender's.")
@@ -60,7 +63,7 @@ def command(
     streams: Streams, /, receipt_id: str | None, watch: bool, timeout: float, limit: int | None, **filters: str | None
 ) -> None:
     """Show the receipt of an event: why it has not arrived, its way through the four boundaries, and a lane for each
-    consumer with its tries and waits, to scale in time.
+    consumer with its attempts and waits, to scale in time.
 
     With --watch the exit code says whether it closed: 1 if it did not in time, or if only a person can help it on: what
     is left is dead, or its endpoint is paused or disabled. It says how.
@@ -70,6 +73,8 @@ def command(
         raise click.UsageError("--watch watches one receipt: add its ID.")
     if receipt_id is not None and any(filters.values()):
         raise click.UsageError("A filter is for the list: leave out the ID, or the filter.")
+    if receipt_id is not None and "/" in receipt_id:  # encoded or not, it would lead to another call
+        raise click.UsageError("ID is a receipt's id alone, such as rcp_01a2...: it has no slash.")
     with connect(read_settings()) as relay:
         if receipt_id is None:
             _list(relay, streams, limit, filters)
@@ -124,6 +129,7 @@ def _watch(relay: Client, path: str, streams: Streams, timeout: float) -> None:
     deadline = time.monotonic() + timeout
     receipt = relay.call("GET", path)
     wait, told = FIRST_WAIT_SECONDS, 0
+    hindrances: set[tuple[str, int, str]] = set()
     while True:
         news = receipt["timeline"][told:]
         told += len(news)
@@ -132,12 +138,22 @@ def _watch(relay: Client, path: str, streams: Streams, timeout: float) -> None:
         left = deadline - time.monotonic()
         if is_settled(receipt) or left <= 0:
             break
+        before, hindrances = hindrances, _hindrances(receipt)
+        if hindrances - before and not streams.json:
+            show(streams, words(why(receipt, {}, datetime.now(UTC), Commands())))
         wait = FIRST_WAIT_SECONDS if news else min(2 * wait, LONGEST_WAIT_SECONDS)
         receipt = _after(relay, path, min(wait, left))
     _show(relay, receipt, streams)
     if receipt["state"] != "closed":
         held = [] if not is_settled(receipt) else list(lane_notes(relay, receipt["deliveries"]))
         raise CommandFailed("\n".join([*_why_open(receipt, timeout), *held]))
+
+
+def _hindrances(receipt: dict[str, Any]) -> set[tuple[str, int, str]]:
+    """Which deliveries wait after which attempt, and for what: the timeline has no moment for that."""
+    return {
+        (each["id"], each["attempts"], each["waiting_for"]) for each in receipt["deliveries"] if each["waiting_for"]
+    }
 
 
 def _after(relay: Client, path: str, seconds: float) -> dict[str, Any]:
@@ -159,6 +175,6 @@ def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
         return
     again = f"`relay redrive {receipt['receipt_id']}`"
     if not receipt["deliveries"]:
-        yield f"no endpoint subscribes to {receipt['type']}: add one with `relay endpoints add`, then {again}"
+        yield f"{unrouted(receipt)}: once one does (`relay endpoints add`), {again} sends it"
     elif any(each["status"] == "dead" and not each.get("discarded_at") for each in receipt["deliveries"]):
         yield f"the receipt stays open: what is left is dead-lettered; mend what its last error says, then {again}"

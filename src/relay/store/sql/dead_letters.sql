@@ -1,6 +1,7 @@
 -- What waits for a person: dead deliveries, and events that matched no rule. A walk reads like those in history.sql, by
 -- the pair of `dead_at` and id. A pick is such a walk the other way, the oldest first, for bulk calls; it
--- leaves out what cannot be sent again, if that is asked.
+-- leaves out what cannot be sent again, if that is asked. A pick looks each endpoint up once, and receipts only where a
+-- type is asked for, in order and until it has enough: most of a count's time would go there.
 
 -- name: walk_dead_letters
 -- parameters: tenant, before at, before id, since, window, wanted, exact type, type prefix
@@ -152,12 +153,16 @@ with dead as (
     union all
     select u.at, u.id, null, null, u.type from unrouted u
     order by at, id limit $4
+), removed as materialized (
+    select e.id from (select distinct s.endpoint_id from seen s) w
+    cross join lateral (select e0.id, e0.removed_at from endpoints e0 where e0.id = w.endpoint_id offset 0) e
+    where $8::boolean and e.removed_at is not null
 ), found as materialized (
-    select s.at, s.id, true as delivery from seen s
-    cross join lateral (select r0.type from receipts r0 where r0.id = s.receipt_id offset 0) r
-    cross join lateral (select e0.removed_at from endpoints e0 where e0.id = s.endpoint_id offset 0) e
-    where (not $8::boolean or e.removed_at is null)
-      and ($6::text is null or r.type = $6) and ($7::text is null or starts_with(r.type, $7))
+    (select s.at, s.id, true as delivery from (select * from seen s0 order by s0.at, s0.id offset 0) s
+    where s.receipt_id is not null and s.endpoint_id not in (select e.id from removed e)
+      and (($6::text is null and $7::text is null)
+           or (select coalesce(r.type = $6, starts_with(r.type, $7)) from receipts r where r.id = s.receipt_id))
+    order by s.at, s.id limit $5)
     union all
     select u.at, u.id, false from seen u
     where u.receipt_id is null and ($6::text is null or u.type = $6) and ($7::text is null or starts_with(u.type, $7))
@@ -180,12 +185,15 @@ with seen as materialized (
       and (d.tenant, d.dead_reason) <= ($1, $9::text::dead_reason)
       and d.status = 'dead' and d.discarded_at is null
     order by d.tenant, d.dead_reason, d.dead_at, d.id limit $4
+), removed as materialized (
+    select e.id from (select distinct s.endpoint_id from seen s) w
+    cross join lateral (select e0.id, e0.removed_at from endpoints e0 where e0.id = w.endpoint_id offset 0) e
+    where $8::boolean and e.removed_at is not null
 ), found as materialized (
-    select s.at, s.id from seen s
-    cross join lateral (select r0.type from receipts r0 where r0.id = s.receipt_id offset 0) r
-    cross join lateral (select e0.removed_at from endpoints e0 where e0.id = s.endpoint_id offset 0) e
-    where (not $8::boolean or e.removed_at is null)
-      and ($6::text is null or r.type = $6) and ($7::text is null or starts_with(r.type, $7))
+    select s.at, s.id from (select * from seen s0 order by s0.at, s0.id offset 0) s
+    where s.endpoint_id not in (select e.id from removed e)
+      and (($6::text is null and $7::text is null)
+           or (select coalesce(r.type = $6, starts_with(r.type, $7)) from receipts r where r.id = s.receipt_id))
     order by s.at, s.id limit $5
 )
 select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 1) as floor_at,
@@ -201,20 +209,20 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
 with seen as materialized (
     select d.at, d.id, d.receipt_id, d.endpoint_id, d.dead_reason
     from unnest($9::uuid[]) as w (id)
+    cross join lateral (select e0.tenant, e0.removed_at from endpoints e0 where e0.id = w.id offset 0) e
     cross join lateral (
         select d0.dead_at as at, d0.id, d0.receipt_id, d0.endpoint_id, d0.dead_reason from deliveries d0
         where (d0.endpoint_id, d0.dead_at, d0.id) > (w.id, $2::timestamptz, $3::uuid) and d0.endpoint_id <= w.id
           and d0.status = 'dead' and d0.discarded_at is null
         order by d0.endpoint_id, d0.dead_at, d0.id limit $4
     ) d
+    where e.tenant = $1 and (not $8::boolean or e.removed_at is null)
     order by d.at, d.id limit $4
 ), found as materialized (
-    select s.at, s.id from seen s
-    cross join lateral (select r0.type, r0.tenant from receipts r0 where r0.id = s.receipt_id offset 0) r
-    cross join lateral (select e0.removed_at from endpoints e0 where e0.id = s.endpoint_id offset 0) e
-    where (not $8::boolean or e.removed_at is null)
-      and ($6::text is null or r.type = $6) and ($7::text is null or starts_with(r.type, $7))
-      and r.tenant = $1 and ($10::text is null or s.dead_reason = $10::text::dead_reason)
+    select s.at, s.id from (select * from seen s0 order by s0.at, s0.id offset 0) s
+    where ($10::text is null or s.dead_reason = $10::text::dead_reason)
+      and (($6::text is null and $7::text is null)
+           or (select coalesce(r.type = $6, starts_with(r.type, $7)) from receipts r where r.id = s.receipt_id))
     order by s.at, s.id limit $5
 )
 select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 1) as floor_at,
@@ -244,3 +252,44 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
        array(select f.at from found f order by f.at, f.id) as ats,
        array(select f.id from found f order by f.at, f.id) as ids,
        array(select false from found f) as deliveries;
+
+-- name: find_dead_letters_of_receipt
+-- parameters: tenant, receipt, first delivery id, last delivery id, exact type, type prefix, endpoints uuid[], reason,
+--             of living endpoints boolean, of every type boolean, of types text[], of types that begin so text[]
+-- index: receipts_pkey or receipts_page, deliveries_pkey
+-- All of them, the oldest first. The last four as in the picks.
+with of_receipt as materialized (
+    select r.id, r.type, r.unrouted_at from receipts r
+    where r.tenant = $1 and r.id = $2
+      and ($5::text is null or r.type = $5) and ($6::text is null or starts_with(r.type, $6))
+), found as materialized (
+    select d.dead_at as at, d.id, true as delivery
+    from of_receipt r
+    cross join lateral (
+        select d0.* from deliveries d0
+        where d0.id between $3 and $4 and d0.receipt_id = r.id offset 0
+    ) d
+    cross join lateral (select e0.removed_at from endpoints e0 where e0.id = d.endpoint_id offset 0) e
+    where d.status = 'dead' and d.discarded_at is null
+      and ($7::uuid[] is null or d.endpoint_id = any ($7))
+      and ($8::text is null or d.dead_reason = $8::text::dead_reason)
+      and (not $9::boolean or e.removed_at is null)
+    union all
+    select r.unrouted_at, r.id, false from of_receipt r
+    where r.unrouted_at is not null and $7::uuid[] is null and ($8::text is null or $8 = 'no_route')
+      and ($10::boolean or r.type = any ($11::text[])
+           or exists (select from unnest($12::text[]) as p (prefix) where starts_with(r.type, p.prefix)))
+)
+select f.at, f.id, f.delivery from found f order by f.at, f.id;
+
+-- name: group_dead_letters
+-- parameters: tenant, after endpoint, after reason, groups, counted in all, counted at most of each
+-- index: deliveries_dead_group, endpoints_pkey
+-- Steps from group to group along the index, and counts each in it, so far as its share of what is counted in all goes.
+select * from group_dead_letters($1, $2, $3::text::dead_reason, $4, $5, $6);
+
+-- name: group_unrouted
+-- parameters: tenant, counted at most
+-- index: receipts_unrouted
+-- What no endpoint wanted is one group. With the moment of it all.
+select * from group_unrouted($1, $2);

@@ -44,11 +44,11 @@ select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
 where e.tenant = $1 and e.id = $2 and e.removed_at is null for no key update;
 
 -- name: list_endpoints
--- parameters: tenant, before id, limit
+-- parameters: tenant, before id, limit, state
 -- index: endpoints_page
--- Newest first.
+-- Newest first, of every state where none is named.
 select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
-where e.tenant = $1 and e.id < $2 and e.removed_at is null
+where e.tenant = $1 and e.id < $2 and e.removed_at is null and ($4::text is null or e.status::text = $4)
 order by e.id desc limit $3;
 
 -- name: update_endpoint

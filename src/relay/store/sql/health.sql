@@ -33,6 +33,13 @@ delete from heartbeats where reported_at < now() - $1 * interval '1 second';
 -- How many processes of that kind have lately reported.
 select count(*) from heartbeats where kind = $1 and reported_at > now() - $2 * interval '1 second';
 
+-- name: list_heartbeats
+-- parameters: limit
+-- index:
+-- The processes that have reported and are not forgotten, by kind, the latest first.
+select h.process, h.kind, extract(epoch from now() - h.reported_at)::double precision as seconds
+from heartbeats h order by h.kind, h.reported_at desc, h.process limit $1;
+
 -- name: last_heartbeat
 -- parameters: kind text
 -- index: heartbeats_pkey
@@ -98,14 +105,15 @@ select (select count(due_at) from deliveries where status = 'pending')
 
 -- name: measure_queue
 -- parameters: retry window seconds, window seconds of the preset, ack seconds
--- index: deliveries_pending, deliveries_leased, deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint, deliveries_of_endpoint, endpoints_pkey or endpoints_page or endpoints_name or endpoints_every_name, journal_pkey
+-- index: deliveries_pending, deliveries_leased, deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint or deliveries_dead_group, deliveries_of_endpoint, endpoints_pkey or endpoints_page or endpoints_name or endpoints_every_name, journal_pkey
 -- For the gauges, beside measure_lateness. Each count reads an index alone, one status at a time, since `in ('pending',
--- 'in_flight')` would match no such index. The oldest event that is owed something is the first of each open lane that is
--- inside its retry window or, once it was received, its ack deadline: what waits in a lane that a person has closed, or
--- for a person, or for a lane that has been closed longer than it was to be retried, must not page for ever. Of each lane
--- the first thousand are looked at; more that are past their window there are only behind a breaker, which has its own
--- gauge. Lanes without anything are not looked at: those with something pending are stepped through, some 25 µs each, and
--- those with something in flight are found by it, unless there is so much that to ask each endpoint is less work.
+-- 'in_flight')` would match no such index. The oldest event of a tenant that is owed something is the first of each of
+-- its open lanes that is inside its retry window or, once it was received, its ack deadline: what waits in a lane that
+-- a person has closed, or for a person, or for a lane that has been closed longer than it was to be retried, must not
+-- page for ever. Of each lane the first thousand are looked at; more that are past their window there are only behind a
+-- breaker, which has its own gauge. Lanes without anything are not looked at: those with something pending are stepped
+-- through, some 25 µs each, and those with something in flight are found by it, unless there is so much that to ask
+-- each endpoint is less work.
 with recursive pending_lane as (
     (select d.endpoint_id from deliveries d where d.status = 'pending' order by d.endpoint_id, d.due_at limit 1)
     union all
@@ -134,10 +142,11 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
        (select count(*) from deliveries where status = 'dead' and discarded_at is null) as dead,
        -- a delivery id starts with the milliseconds at which its event was received, by its gateway's clock; how long ago
        -- that is, the journal knows by the database's
-       (select extract(epoch from now() - min(j.committed_at))::double precision
+       (select jsonb_object_agg(o.tenant, o.age)::text from (
+        select e.tenant, extract(epoch from now() - min(j.committed_at))::double precision as age
         from lane l
         cross join lateral (
-            select e0.retry from endpoints e0
+            select e0.tenant, e0.retry from endpoints e0
             where e0.id = l.endpoint_id and e0.status = 'active' and e0.removed_at is null offset 0
         ) e
         cross join lateral (
@@ -155,7 +164,8 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
         cross join lateral (
             select j0.committed_at from journal j0
             where j0.day = first.journal_day and j0.receipt_id = first.receipt_id offset 0
-        ) j) as oldest_owed_age,
+        ) j
+        group by e.tenant) o) as oldest_owed_ages,
        (select count(*) from delivery_attempts_default) as default_partition_rows,
        (select count(*) from journal_default) as journal_default_partition_rows,
        days_ahead('journal') as journal_days_ahead, days_ahead('delivery_attempts') as attempt_days_ahead,
@@ -201,7 +211,7 @@ where s.breaker <> 'closed' and e.removed_at is null order by e.name;
 
 -- name: dead_by_consumer
 -- parameters:
--- index: deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint
+-- index: deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint or deliveries_dead_group
 select e.name, count(*) from deliveries d join endpoints e on e.id = d.endpoint_id
 where d.status = 'dead' and d.discarded_at is null group by e.name order by e.name;
 

@@ -27,10 +27,11 @@ where d.tenant = $1 and d.id = $2 and d.status <> 'void'
 order by d.id for no key update of d;
 
 -- name: redrive_deliveries
--- parameters: tenant, deliveries uuid[], which text
+-- parameters: tenant, deliveries uuid[], which text, dead before timestamptz or null
 -- index: deliveries_pkey, endpoints_pkey, journal_pkey
 -- Sends again: in a new generation, due now, under the same id. Which: `any`; `unacked`, but for what waits for its first
--- attempt anyway; or `dead`, of which a person gave up none. What removed endpoints are owed stays as it is; one that is
+-- attempt anyway; or `dead`, of which a person gave up none, and which died before that: one that was chosen and died once more meanwhile is
+-- another death. What removed endpoints are owed stays as it is; one that is
 -- removed meanwhile has it buried again by the reaper. The event must be there, and is from now on until the end of the
 -- transaction: that it was read keeps its day from being pruned.
 with held as materialized (
@@ -41,7 +42,8 @@ with held as materialized (
       and exists (select from journal j where j.day = d.journal_day and j.receipt_id = d.receipt_id)
       and case $3::text when 'any' then true
                         when 'unacked' then d.acked_at is null and (d.status <> 'pending' or d.attempts > 0)
-                        else d.status = 'dead' and d.discarded_at is null end
+                        else d.status = 'dead' and d.discarded_at is null
+                            and ($4::timestamptz is null or d.dead_at < $4) end
     order by d.id for no key update of d
 ), moved as (
     update deliveries d
@@ -59,11 +61,13 @@ from moved m join endpoints e on e.id = m.endpoint_id
 order by m.id;
 
 -- name: discard_deliveries
--- parameters: tenant, deliveries uuid[]
+-- parameters: tenant, deliveries uuid[], dead before timestamptz or null
 -- index: deliveries_pkey
+-- As above, one that died once more meanwhile is left.
 with held as materialized (
     select d.id from deliveries d
     where d.tenant = $1 and d.id = any ($2::uuid[]) and d.status = 'dead' and d.discarded_at is null
+      and ($3::timestamptz is null or d.dead_at < $3)
     order by d.id for no key update
 )
 update deliveries d set discarded_at = now()
@@ -130,3 +134,9 @@ set expected = b.fan_out, rules_version = $4, reason = null, unrouted_at = null,
     redriven = true, outcome = null, closed_at = null
 from unnest($2::uuid[], $3::integer[]) as b (id, fan_out)
 where r.id = b.id and r.tenant is not distinct from $1;
+
+-- name: moment_of_change
+-- parameters:
+-- index:
+-- The next whole millisecond, which is as fine as answers write: what died by this transaction's time died before it.
+select date_trunc('milliseconds', now()) + interval '1 millisecond';

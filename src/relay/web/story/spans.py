@@ -5,7 +5,7 @@ Owns the words of a span. Invariant: a span is one number with one decimal, with
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 
 _SECOND, _MINUTE, _HOUR, _DAY = 1000.0, 60_000.0, 3_600_000.0, 86_400_000.0
 
@@ -35,3 +35,8 @@ def between(start: datetime, end: datetime) -> float:
 def read_instant(text: str) -> datetime:
     """An instant as the API writes it."""
     return datetime.fromisoformat(text)
+
+
+def instant_words(text: str) -> str:
+    """An instant of the API as it stands in a sentence: to the second."""
+    return f"{read_instant(text).astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC"

@@ -1,0 +1,6 @@
+"""The web console: what Relay knows, as pages."""
+
+from relay.console.app import create_console
+from relay.console.deps import ConsoleDeps
+
+__all__ = ["ConsoleDeps", "create_console"]

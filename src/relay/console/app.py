@@ -1,0 +1,111 @@
+"""The application: every page of the console, behind the same guard as the rest of Relay.
+
+Owns the list of rooms and what stands around them. Invariant: a request ends with a page or a file of ours, whatever
+goes wrong, and with the headers that forbid everything else.
+"""
+
+from __future__ import annotations
+
+from starlette.applications import Starlette
+from starlette.exceptions import HTTPException
+from starlette.requests import Request
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Match, Route
+from starlette.types import ASGIApp
+
+from relay.console import (
+    audit,
+    bulk,
+    credentials,
+    dead_letters,
+    endpoint_actions,
+    endpoint_forms,
+    endpoints,
+    events,
+    overview,
+    receipt_actions,
+    receipts,
+    schemas,
+    settings,
+    signing_in,
+    tail,
+    tenants,
+)
+from relay.console.assets import PREFIX as STATIC
+from relay.console.assets import serve_asset
+from relay.console.deps import ConsoleDeps
+from relay.console.feeds import Feeds
+from relay.console.headers import Forbidding
+from relay.console.visits import FORM_BYTES, TROUBLES, Visit, problem_page, visited
+from relay.web.exchange import BodyReader
+from relay.web.problems import ErrorCode, refuse
+from relay.web.serving import Guard
+
+PREFIX = "/console"
+_ANY = f"{PREFIX}/{{rest:path}}"
+
+ROOMS = (
+    signing_in,
+    overview,
+    events,
+    dead_letters,
+    bulk,
+    receipts,
+    receipt_actions,
+    endpoint_forms,
+    endpoint_actions,
+    settings,
+    credentials,
+    schemas,
+    tenants,
+    audit,
+    tail,
+    endpoints,
+)
+"""What has the routes."""
+
+
+def create_console(deps: ConsoleDeps) -> ASGIApp:
+    """The application. It serves `/console` and everything beneath it."""
+    routes = [
+        Route(PREFIX, _to_overview, methods=["GET"]),
+        Route(f"{STATIC}/{{digest}}/{{name}}", serve_asset, methods=["GET"]),
+        *(route for room in ROOMS for route in room.routes),
+        Route(_ANY, visited(_show_nothing, is_page=False), methods=["GET"]),
+    ]
+    app = Starlette(
+        routes=routes,
+        exception_handlers={**TROUBLES, HTTPException: _show_framework_error},
+    )
+    app.router.redirect_slashes = False
+    app.state.deps = deps
+    app.state.feeds = Feeds(deps.ambient, deps.is_draining)
+    app.state.bodies = BodyReader(FORM_BYTES)
+    return Guard(Forbidding(app))
+
+
+async def _to_overview(_: Request) -> Response:
+    return RedirectResponse(f"{PREFIX}/", 308)
+
+
+async def _show_nothing(_: Visit) -> Response:
+    raise refuse(ErrorCode.NOT_FOUND, "There is no such page.")
+
+
+async def _show_framework_error(request: Request, error: Exception) -> Response:
+    """What the framework's routing refuses."""
+    assert isinstance(error, HTTPException), error
+    title, detail = "Not found", "There is no such page."
+    headers = {}
+    if error.status_code == 405:
+        title, detail = "Method not allowed", "This page is not there for that."
+        headers["allow"] = ", ".join(_methods(request))
+    answer = problem_page(request, request.app.state.deps, None, error.status_code, title, detail)
+    answer.headers.update(headers)
+    return answer
+
+
+def _methods(request: Request) -> list[str]:
+    """Every method for which the request's path has a page."""
+    routes = [route for route in request.app.routes if isinstance(route, Route) and route.path != _ANY]
+    return sorted({m for r in routes if r.matches(request.scope)[0] is not Match.NONE for m in r.methods or ()})

@@ -1,0 +1,45 @@
+"""What every answer of the console forbids a browser.
+
+Owns the headers. Invariants: a page runs no script and applies no style but those of `assets`, loads nothing from
+another host, is shown inside of no other page, and is kept by nobody who may share it.
+"""
+
+from __future__ import annotations
+
+from starlette.types import ASGIApp, Message, Receive, Scope, Send
+
+POLICY = (
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self';"
+    " base-uri 'none'; frame-ancestors 'none'"
+)
+
+_ALWAYS = (
+    (b"content-security-policy", POLICY.encode()),
+    (b"x-content-type-options", b"nosniff"),
+    (b"x-frame-options", b"DENY"),
+    (b"referrer-policy", b"same-origin"),
+    (b"cross-origin-opener-policy", b"same-origin"),
+    (b"cross-origin-resource-policy", b"same-origin"),
+    (b"permissions-policy", b"camera=(), geolocation=(), microphone=(), payment=(), usb=()"),
+)
+_KEPT_BY_NOBODY = (b"cache-control", b"no-store")
+
+
+class Forbidding:
+    """Around the console's application."""
+
+    def __init__(self, app: ASGIApp) -> None:
+        self._app = app
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Serve one request."""
+
+        async def send_with_headers(message: Message) -> None:
+            if message["type"] == "http.response.start":
+                given = list(message.get("headers", ()))
+                if not any(name == b"cache-control" for name, _ in given):
+                    given.append(_KEPT_BY_NOBODY)
+                message = {**message, "headers": [*given, *_ALWAYS]}
+            await send(message)
+
+        await self._app(scope, receive, send_with_headers)

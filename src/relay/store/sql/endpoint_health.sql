@@ -1,0 +1,69 @@
+-- How endpoints do: what their gates say and what waits, and what came of the last attempts. Bounded, however much there
+-- is: counts end at a most, and attempts are looked for at so many deliveries.
+
+-- name: lanes_of
+-- parameters: tenant, endpoints uuid[], most counted
+-- index: endpoints_pkey or endpoints_page, endpoint_state_pkey, deliveries_of_endpoint, deliveries_dead_endpoint
+select e.id, now() as at, e.burst, e.rate_per_second, available_tokens(e, s, now()) as tokens,
+       s.breaker::text as breaker, s.failures, s.trips, s.opened_at, s.cooldown_until, s.probe_until,
+       case when s.held_until > now() then s.held_until end as held_until,
+       case when s.held_until > now() then s.held_reason end as held_reason,
+       (select count(*) from (
+           select from deliveries d where (d.endpoint_id, d.status) = (e.id, 'pending'::delivery_status) limit $3
+       ) c) as pending,
+       (select count(*) from (
+           select from deliveries d where (d.endpoint_id, d.status) = (e.id, 'in_flight'::delivery_status) limit $3
+       ) c) as in_flight,
+       (select count(*) from (
+           select from deliveries d
+           where d.endpoint_id = e.id and d.status = 'dead' and d.discarded_at is null
+           order by d.endpoint_id, d.dead_at, d.id limit $3
+       ) c) as dead
+from unnest($2::uuid[]) as w (id)
+cross join lateral (
+    select * from endpoints e0 where e0.id = w.id and e0.tenant = $1 and e0.removed_at is null offset 0
+) e
+cross join lateral (select * from endpoint_state s0 where s0.endpoint_id = e.id offset 0) s;
+
+-- name: recent_attempts
+-- parameters: tenant, endpoints uuid[], deliveries of each kind, attempts of each endpoint, within seconds,
+--             with deferrals boolean
+-- index: endpoints_pkey or endpoints_page, deliveries_of_endpoint, deliveries_troubled, delivery_attempts_pkey
+-- The last first. First attempts are made in the order of ids, so those that went well or are under way are found at the
+-- newest deliveries; all others by when they were claimed, however old their event is and whatever waits untried.
+-- An hour from now bounds it above: the days to come have partitions already, and each would be looked into.
+select e.id as endpoint_id, a.*
+from unnest($2::uuid[]) as w (id)
+cross join lateral (
+    select * from endpoints e0 where e0.id = w.id and e0.tenant = $1 and e0.removed_at is null offset 0
+) e
+cross join lateral (
+    select a.at, a.outcome_class::text as outcome_class, a.reason, a.status_code, a.error_class, a.total_ms,
+           d.id as delivery_id, d.receipt_id
+    from (
+        select n.id, n.receipt_id
+        from unnest(array['delivered', 'in_flight']::delivery_status[]) as s (status)
+        cross join lateral (
+            -- the limit ends this scan: a second comparison of rows would let it go on through all that is pending
+            select d0.id, d0.receipt_id, d0.endpoint_id, d0.status from deliveries d0
+            where (d0.endpoint_id, d0.status, d0.id)
+                      <= (e.id, s.status, 'ffffffff-ffff-ffff-ffff-ffffffffffff'::uuid)
+            order by d0.endpoint_id desc, d0.status desc, d0.id desc limit $3
+        ) n
+        where n.endpoint_id = e.id and n.status = s.status
+        union
+        select p.id, p.receipt_id from (
+            select d0.id, d0.receipt_id from deliveries d0
+            where d0.endpoint_id = e.id and d0.claimed_at >= '-infinity'
+              and (d0.attempts > 1 or (d0.attempts = 1 and d0.status in ('pending', 'dead')))
+            order by d0.claimed_at desc limit $3
+        ) p
+    ) d
+    cross join lateral (
+        select * from delivery_attempts a0
+        where a0.delivery_id = d.id and a0.at >= now() - $5::double precision * interval '1 second'
+          and a0.at < now() + interval '1 hour' and ($6::boolean or a0.outcome_class <> 'deferred') offset 0
+    ) a
+    order by a.at desc limit $4
+) a
+order by a.at desc;

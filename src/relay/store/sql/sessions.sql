@@ -1,0 +1,32 @@
+-- Sessions of the console, each under the hash of its token.
+
+-- name: open_session
+-- parameters: token's sha256, secret's sha256, seconds
+-- index:
+insert into console_sessions (token_sha256, secret_sha256, expires_at)
+values ($1, $2, now() + $3::double precision * interval '1 second');
+
+-- name: read_session
+-- parameters: token's sha256
+-- index: console_sessions_pkey
+select s.secret_sha256, s.tenant from console_sessions s where s.token_sha256 = $1 and s.expires_at > now();
+
+-- name: move_session
+-- parameters: token's sha256, tenant
+-- index: console_sessions_pkey
+update console_sessions set tenant = $2 where token_sha256 = $1;
+
+-- name: close_session
+-- parameters: token's sha256
+-- index: console_sessions_pkey
+delete from console_sessions where token_sha256 = $1;
+
+-- name: forget_sessions
+-- parameters: limit
+-- index: console_sessions_expiry
+-- Those whose time is over. What another transaction forgets just now is left to it.
+delete from console_sessions
+where token_sha256 in (
+    select s.token_sha256 from console_sessions s where s.expires_at <= now()
+    order by s.expires_at limit $1 for update skip locked
+);

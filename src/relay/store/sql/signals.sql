@@ -1,0 +1,359 @@
+-- The three signals: what they are kept in, and what is read of them.
+
+-- name: add_commits
+-- parameters: commits bigint, counts integer[]
+-- index: commit_minutes_pkey
+-- Of the minute that it is by the database's clock.
+insert into commit_minutes as m (minute, commits, counts) values (date_trunc('minute', now()), $1, $2)
+on conflict (minute) do update
+set commits = m.commits + excluded.commits,
+    counts = array(select a.before + a.new
+                   from unnest(m.counts, excluded.counts) with ordinality as a (before, new, place) order by a.place);
+
+-- name: add_acks
+-- parameters: tenants text[], acks bigint[]
+-- index: acks_counted_pkey
+insert into acks_counted as c (tenant, at, acks)
+select n.tenant, date_bin('10 seconds', now(), 'epoch'), n.acks
+from unnest($1::text[], $2::bigint[]) as n (tenant, acks) order by n.tenant
+on conflict (tenant, at) do update set acks = c.acks + excluded.acks;
+
+-- name: add_up_dead_letters
+-- parameters: batch integer
+-- index: dead_letter_minutes_pkey
+-- What was noted moves into its minute. Whatever somebody else is at is theirs to add up. What is noted of a tenant that
+-- was removed is nobody's to see. What was taken back is noted with less than nothing.
+with taken as (
+    delete from dead_letters_noted n
+    where n.ctid = any (array(select o.ctid from dead_letters_noted o limit $1 for update skip locked))
+    returning n.tenant, n.at, n.endpoint_id, n.reason, n.letters
+), added as (
+    insert into dead_letter_minutes as m (tenant, minute, consumer, reason, letters)
+    select t.tenant, date_trunc('minute', t.at), coalesce(e.name, ''), t.reason, sum(t.letters)
+    from taken t
+    join tenants o on o.id = t.tenant and o.removed_at is null
+    left join endpoints e on e.id = t.endpoint_id
+    group by 1, 2, 3, 4 order by 1, 2, 3, 4
+    on conflict (tenant, minute, consumer, reason) do update set letters = m.letters + excluded.letters
+)
+select count(*) from taken;
+
+-- name: keep_oldest_open
+-- parameters: tenants text[], ages double precision[]
+-- index: open_receipt_days_pkey
+-- Of the stretch of five minutes that it is by the database's clock, for each tenant the oldest that was seen in it, and
+-- for no tenant that it was looked for.
+insert into open_receipt_days as o (tenant, day, oldest)
+select n.tenant, (now() at time zone 'UTC')::date,
+       array_fill(null::real, array[s.place]) || n.age::real || array_fill(null::real, array[287 - s.place])
+from (select '' as tenant, 0 as age
+      union all
+      select t.id, a.age from unnest($1::text[], $2::double precision[]) as a (tenant, age)
+      join tenants t on t.id = a.tenant and t.removed_at is null) n
+cross join (select (floor(extract(epoch from now()))::bigint % 86400 / 300)::integer as place) s
+order by n.tenant
+on conflict (tenant, day) do update
+set oldest = array(select greatest(a.before, a.new)
+                   from unnest(o.oldest, excluded.oldest) with ordinality as a (before, new, place) order by a.place)
+where exists (select from unnest(o.oldest, excluded.oldest) as a (before, new)
+              where a.new is not null and a.new > coalesce(a.before, '-infinity'));
+
+-- name: try_signal_days
+-- parameters:
+-- index:
+-- One at a time is at the days, until the end of its transaction; nobody waits for that.
+select pg_try_advisory_xact_lock(hashtext('signal_days'));
+
+-- name: days_to_condense
+-- parameters:
+-- index: commit_minutes_pkey, commit_days_pkey
+-- Days that are over, whose minutes are all still there, and of which a minute is not in their row.
+select m.day from (
+    select (c.minute at time zone 'UTC')::date as day, sum(c.commits) as commits from commit_minutes c
+    where c.minute >= date_trunc('day', now()) - interval '2 days' and c.minute < date_trunc('day', now())
+    group by 1
+) m
+left join commit_days d on d.day = m.day
+where d.commits is distinct from m.commits
+order by m.day;
+
+-- name: commits_between
+-- parameters: from timestamptz, before timestamptz
+-- index: commit_minutes_pkey
+select c.minute, c.commits, c.counts from commit_minutes c where c.minute >= $1 and c.minute < $2 order by c.minute;
+
+-- name: keep_commit_day
+-- parameters: day date, commits bigint, p50 seconds, p99 seconds, low seconds, high seconds
+-- index: commit_days_pkey
+insert into commit_days (day, commits, p50, p99, low, high) values ($1, $2, $3, $4, $5, $6)
+on conflict (day) do update
+set commits = excluded.commits, p50 = excluded.p50, p99 = excluded.p99, low = excluded.low, high = excluded.high;
+
+-- name: condense_dead_letters
+-- parameters: low share double precision, high share double precision
+-- index: dead_letter_minutes_minute
+-- Days that are over, from their minutes as long as those are there. A day has 96 quarters of an hour, and most of them
+-- have no dead letter of a consumer: the n-th smallest of the 96 is one of those that have, or none.
+insert into dead_letter_days as d (tenant, day, consumer, letters, low, high)
+select q.tenant, q.day, q.consumer, sum(q.letters),
+       coalesce((array_agg(q.letters order by q.letters))[ceil($1::float8 * 96)::integer - 96 + count(*)::integer], 0),
+       coalesce((array_agg(q.letters order by q.letters))[ceil($2::float8 * 96)::integer - 96 + count(*)::integer], 0)
+from (
+    select m.tenant, (m.minute at time zone 'UTC')::date as day, m.consumer,
+           date_bin('15 minutes', m.minute, 'epoch') as quarter, sum(m.letters)::bigint as letters
+    from dead_letter_minutes m
+    where m.minute >= date_trunc('day', now()) - interval '2 days' and m.minute < date_trunc('day', now())
+    group by 1, 2, 3, 4
+    having sum(m.letters) > 0
+) q
+group by q.tenant, q.day, q.consumer
+order by q.tenant, q.day, q.consumer
+on conflict (tenant, day, consumer) do update
+set letters = excluded.letters, low = excluded.low, high = excluded.high
+where d.letters is distinct from excluded.letters;
+
+-- name: forget_signals
+-- parameters: days integer, batch integer
+-- index: commit_minutes_pkey, dead_letter_minutes_minute, acks_counted_at, commit_days_pkey, open_receipt_days_day, dead_letter_days_day
+-- Minutes stay for the days that are made of them, and days as long as they say what is normal. Of each kind at most a
+-- batch; answers how many of the kind of which there were most.
+with minutes as (
+    delete from commit_minutes c where c.ctid = any (array(
+        select c0.ctid from commit_minutes c0
+        where c0.minute < date_trunc('day', now()) - interval '2 days' order by c0.minute limit $2))
+    returning 1
+), letters as (
+    delete from dead_letter_minutes m where m.ctid = any (array(
+        select m0.ctid from dead_letter_minutes m0
+        where m0.minute < date_trunc('day', now()) - interval '2 days' order by m0.minute limit $2))
+    returning 1
+), acks as (
+    delete from acks_counted a where a.ctid = any (array(
+        select a0.ctid from acks_counted a0
+        where a0.at < now() - interval '10 minutes' or a0.at > now() + interval '10 minutes' limit $2))
+    returning 1
+), days as (
+    delete from commit_days d where d.ctid = any (array(
+        select d0.ctid from commit_days d0
+        where d0.day < (now() at time zone 'UTC')::date - $1::integer order by d0.day limit $2))
+    returning 1
+), open_days as (
+    delete from open_receipt_days o where o.ctid = any (array(
+        select o0.ctid from open_receipt_days o0
+        where o0.day < (now() at time zone 'UTC')::date - $1::integer order by o0.day limit $2))
+    returning 1
+), letter_days as (
+    delete from dead_letter_days l where l.ctid = any (array(
+        select l0.ctid from dead_letter_days l0
+        where l0.day < (now() at time zone 'UTC')::date - $1::integer order by l0.day limit $2))
+    returning 1
+)
+select greatest((select count(*) from minutes), (select count(*) from letters), (select count(*) from acks),
+                (select count(*) from days), (select count(*) from open_days), (select count(*) from letter_days));
+
+-- name: lately_removed_tenants
+-- parameters:
+-- index:
+-- For whom somebody may just have been adding up.
+select t.id from tenants t where t.removed_at > now() - interval '1 day';
+
+-- name: forget_signals_of_tenant
+-- parameters: tenant
+-- index: dead_letter_minutes_pkey, dead_letter_days_pkey, open_receipt_days_pkey, acks_counted_pkey
+-- What is noted and not added up yet goes when somebody would.
+with minutes as (
+    delete from dead_letter_minutes m where m.tenant = $1
+), days as (
+    delete from dead_letter_days d where d.tenant = $1
+), open_days as (
+    delete from open_receipt_days o where o.tenant = $1
+)
+delete from acks_counted a where a.tenant = $1;
+
+-- name: recent_commits
+-- parameters: minutes integer
+-- index: commit_minutes_pkey
+select c.commits, c.counts from commit_minutes c
+where c.minute > now() - $1::integer * interval '1 minute' and c.minute <= now();
+
+-- name: normal_commits
+-- parameters: days integer
+-- index: commit_days_pkey
+select d.low, d.high from commit_days d
+where d.day >= (now() at time zone 'UTC')::date - $1::integer and d.day < (now() at time zone 'UTC')::date;
+
+-- name: oldest_open
+-- parameters: tenant, retry window seconds, window seconds of the preset, ack seconds
+-- index: endpoints_page, deliveries_of_endpoint, journal_pkey
+-- The oldest event that is owed something which nobody but Relay can help, as in measure_queue, of one tenant.
+-- tests/store/test_signals.py holds both to one answer.
+select extract(epoch from now() - j.committed_at)::double precision as age, first.receipt_id
+from endpoints e
+cross join unnest('{pending,in_flight}'::delivery_status[]) as s (status)
+cross join lateral (
+    select seen.journal_day, seen.receipt_id from (
+        select d.id, d.journal_day, d.receipt_id, d.generation_started_at, d.received_at from deliveries d
+        where d.endpoint_id = e.id and d.status = s.status order by d.id limit 1000
+    ) seen
+    where case when seen.received_at is not null then seen.received_at + $4::float8 * interval '1 second' > now()
+               else coalesce(seen.generation_started_at + interval '1 second'
+                                 * case when e.retry ? 'preset' then $3::float8
+                                        else coalesce((e.retry ->> 'window_seconds')::float8, $2::float8) end
+                             > now(), true) end
+    order by seen.id limit 1
+) first
+cross join lateral (
+    select j0.committed_at from journal j0
+    where j0.day = first.journal_day and j0.receipt_id = first.receipt_id offset 0
+) j
+where e.tenant = $1 and e.removed_at is null and e.status = 'active'
+order by j.committed_at limit 1;
+
+-- name: normal_open
+-- parameters: tenant, days integer, low share double precision, high share double precision
+-- index: open_receipt_days_pkey, tenants_pkey
+-- Of each day that is over and since which there is the tenant: between which ages lay what was seen, of the stretches in
+-- which it was looked for.
+select (r.ages)[1] as low, (r.ages)[2] as high
+from open_receipt_days looked
+left join open_receipt_days found on found.tenant = $1 and found.day = looked.day
+cross join lateral (
+    select percentile_disc(array[$3::float8, $4::float8]) within group (order by coalesce(a.oldest, 0)) as ages
+    from unnest(looked.oldest, found.oldest) as a (is_known, oldest) where a.is_known is not null
+) r
+where looked.tenant = '' and looked.day >= (now() at time zone 'UTC')::date - $2::integer
+  and looked.day < (now() at time zone 'UTC')::date
+  and looked.day >= (select (t.created_at at time zone 'UTC')::date from tenants t where t.id = $1);
+
+-- name: recent_dead_letters
+-- parameters: tenant
+-- index: dead_letter_minutes_pkey, dead_letters_noted_tenant
+-- Of the last quarter of an hour, to the minute, those included that are not added up yet.
+select l.consumer, l.reason::text as reason, sum(l.letters)::bigint as letters
+from (
+    select m.consumer, m.reason, m.letters from dead_letter_minutes m
+    where m.tenant = $1 and m.minute > now() - interval '15 minutes' and m.minute <= now()
+    union all
+    select coalesce(e.name, ''), n.reason, n.letters
+    from dead_letters_noted n left join endpoints e on e.id = n.endpoint_id
+    where n.tenant = $1 and n.at > now() - interval '15 minutes' and n.at <= now()
+) l
+group by l.consumer, l.reason
+having sum(l.letters) > 0
+order by l.consumer, l.reason;
+
+-- name: consumers_of_yesterday
+-- parameters: tenant, most integer
+-- index: dead_letter_days_pkey
+-- Those with most dead letters on the last day that is over.
+select d.consumer from dead_letter_days d
+where d.tenant = $1 and d.day = (now() at time zone 'UTC')::date - 1
+order by d.letters desc, d.consumer limit $2;
+
+-- name: normal_dead_letters
+-- parameters: tenant, days integer, consumers text[]
+-- index: dead_letter_days_pkey
+-- Of each of these that had any: the lows and highs of its days.
+select d.consumer, array_agg(d.low) as lows, array_agg(d.high) as highs
+from generate_series(1, $2::integer) as n (ago)
+cross join unnest($3::text[]) as c (name)
+cross join lateral (
+    select d0.consumer, d0.low, d0.high from dead_letter_days d0
+    where d0.tenant = $1 and d0.day = (now() at time zone 'UTC')::date - n.ago and d0.consumer = c.name
+    offset 0
+) d
+group by d.consumer;
+
+-- name: days_counted
+-- parameters: tenant, consumers text[]
+-- index: endpoints_every_name, tenants_pkey, schema_migrations_pkey
+-- How many whole days each consumer (of no name: the tenant) has been there while dead letters were noted, which they
+-- are since the migration of that number.
+select c.consumer,
+       (now() at time zone 'UTC')::date - 1
+           - (greatest(n.since, coalesce(e.since, t.created_at)) at time zone 'UTC')::date as days
+from unnest($2::text[]) as c (consumer)
+cross join (select m.applied_at as since from schema_migrations m where m.number = 35) n
+join tenants t on t.id = $1
+cross join lateral (
+    select min(e0.created_at) as since from endpoints e0 where e0.tenant = $1 and e0.name = c.consumer
+) e;
+
+-- name: accepted_lately
+-- parameters: tenant, first id, most integer
+-- index: receipts_page
+-- How many events the newest are, and the first of them.
+select count(*) as events, (array_agg(r.id order by r.id))[1] as first
+from (select r0.id from receipts r0 where r0.tenant = $1 and r0.id >= $2 order by r0.id desc limit $3) r;
+
+-- name: acked_lately
+-- parameters: tenant
+-- index: acks_counted_pkey
+-- In the last whole minute of ten seconds each that every process has told of.
+select coalesce(sum(a.acks), 0)::bigint from acks_counted a
+where a.tenant = $1 and a.at >= date_bin('10 seconds', now(), 'epoch') - interval '80 seconds'
+  and a.at < date_bin('10 seconds', now(), 'epoch') - interval '20 seconds';
+
+-- name: lanes_now
+-- parameters: tenant, most names integer
+-- index: endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey, deliveries_pending
+-- How late the latest lane of the tenant is, which lanes each gate keeps closed while something in them is due, and whose
+-- breaker is not closed, the first of them by name. As in measure_lateness: what a gate keeps waiting is due when that
+-- opens. What is paused by a person, and what its own answer has disabled, are told apart.
+with lane as materialized (
+    select e.id, e.name, s.breaker <> 'closed' as has_open_breaker,
+           case when f.due_at <= now() then
+               case when e.status = 'disabled' then 'disabled' else
+                   coalesce(closed_by(e, s, true, now()), case when is_full(s) then 'endpoint_concurrency' end) end
+           end as gate,
+           case when e.status = 'active' and f.due_at <= now() and not is_full(s)
+                then extract(epoch from now() - greatest(f.due_at, opens_at(e, s, true), s.full_at))::double precision
+           end as late
+    from endpoints e
+    cross join lateral state_of(e.id) s
+    left join lateral (
+        select d.due_at from deliveries d where d.status = 'pending' and d.endpoint_id = e.id order by d.due_at limit 1
+    ) f on true
+    where e.tenant = $1 and e.removed_at is null
+)
+select greatest(max(l.late), 0) as late,
+       (select jsonb_object_agg(g.gate, jsonb_build_array(g.lanes, g.first))::text
+        from (select c.gate, count(*) as lanes,
+                     jsonb_agg(jsonb_build_array(c.name, c.id) order by c.name) filter (where c.place <= $2) as first
+              from (select l0.*, row_number() over (partition by l0.gate order by l0.name) as place
+                    from lane l0 where l0.gate is not null) c
+              group by c.gate) g) as gates,
+       (select jsonb_agg(jsonb_build_array(b.name, b.id) order by b.name)::text
+        from (select b0.name, b0.id from lane b0 where b0.has_open_breaker order by b0.name limit $2) b) as breakers,
+       count(*) filter (where l.has_open_breaker) as open_breakers
+from lane l;
+
+-- name: depth_of_tenant
+-- parameters: tenant, most integer
+-- index: endpoints_page, deliveries_of_endpoint, deliveries_dead, receipts_unrouted
+-- How many deliveries are pending and in flight, how many dead letters wait for a person, events that no endpoint wanted
+-- included, each counted up to so many.
+select (select count(*) from (
+            select from endpoints e cross join lateral (
+                select from deliveries d where d.endpoint_id = e.id and d.status = 'pending' limit $2) d
+            where e.tenant = $1 and e.removed_at is null limit $2) p) as pending,
+       (select count(*) from (
+            select from endpoints e cross join lateral (
+                select from deliveries d where d.endpoint_id = e.id and d.status = 'in_flight' limit $2) d
+            where e.tenant = $1 and e.removed_at is null limit $2) p) as in_flight,
+       (select count(*) from (
+            select from deliveries d where d.tenant = $1 and d.status = 'dead' and d.discarded_at is null
+            order by d.dead_at limit $2) p)
+     + (select count(*) from (
+            select from receipts r where r.tenant = $1 and r.unrouted_at is not null
+            order by r.unrouted_at limit $2) p) as dead;
+
+-- name: processes_now
+-- parameters: session name of a gateway text, present seconds double precision
+-- index:
+-- How many gateway workers have a session, and how many dispatchers have lately reported.
+select (select count(*) from pg_stat_activity a
+        where a.datname = current_database() and a.application_name = $1) as gateways,
+       (select count(*) from heartbeats h
+        where h.kind = 'dispatcher' and h.reported_at > now() - $2 * interval '1 second') as dispatchers,
+       clock_timestamp() as now;

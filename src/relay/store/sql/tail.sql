@@ -1,0 +1,120 @@
+-- The journal as somebody watches it who follows one tenant's events by their positions.
+
+-- name: follow_journal
+-- parameters: tenant, after number, from day, so many positions back at most, so many events at most, consumer or null
+-- index: tenants_pkey, journal_partition_number_day_key, journal_pkey, receipts_pkey or receipts_page, endpoints_every_name, deliveries_of_endpoint or deliveries_pkey
+-- A head moves in the transaction that writes its positions and stays locked until that commits, so whoever sees a head
+-- sees every position below it: what comes later has a higher one. Answers the tenant's newest events behind a number
+-- (`came`: how many there are), and where there are none, one row with the head alone. Void events are told as such:
+-- they count as nothing. Deliveries are looked at for a consumer alone, by their receipt's first and last possible id.
+with place as materialized (
+    select t.partition, h.next_number - 1 as head
+    from tenants t join journal_heads h on h.partition = t.partition where t.id = $1
+), came as materialized (
+    -- a comparison of rows begins a scan, but ends none within a partition: the limit does, positions being gapless
+    select j.day, j.receipt_id, count(*) over () as came
+    from place p cross join lateral (
+        select j0.day, j0.receipt_id, j0.tenant, j0.number from journal j0
+        where (j0.partition, j0.number) <= (p.partition, p.head) and j0.day between $3::date and $3::date + 2
+        order by j0.partition desc, j0.number desc limit least(greatest(p.head - $2::bigint, 0), $4::bigint)
+    ) j
+    where j.tenant = $1 and j.number > greatest($2::bigint, p.head - $4::bigint)
+    order by j.number desc limit $5
+), named as materialized (
+    select e.id from endpoints e where e.tenant = $1 and e.name = $6::text
+    order by e.removed_at desc nulls first, e.id desc limit 100
+), shown as (
+    select c.receipt_id as id, j.number, c.came, j.type, j.source, j.received_at, octet_length(j.payload) as bytes,
+           r.void_at is not null as is_void,
+           $6::text is null or exists (
+               select from named e
+               cross join unnest('{delivered,pending,in_flight,dead}'::delivery_status[]) as s (status)
+               cross join lateral (
+                   select from deliveries d
+                   where d.endpoint_id = e.id and d.status = s.status and d.receipt_id = c.receipt_id
+                     and d.id between overlay(c.receipt_id::text placing '00000000' from 29)::uuid
+                                  and overlay(c.receipt_id::text placing 'ffffffff' from 29)::uuid offset 0
+               ) d
+           ) as is_for_consumer
+    from came c
+    cross join lateral (select * from journal j0 where j0.day = c.day and j0.receipt_id = c.receipt_id offset 0) j
+    cross join lateral (select * from receipts r0 where r0.id = c.receipt_id and r0.tenant = $1 offset 0) r
+)
+select p.partition, p.head, s.* from place p left join shown s on true
+order by s.number;
+
+-- name: events_at
+-- parameters: tenant, numbers bigint[], from day
+-- index: tenants_pkey, journal_partition_number_day_key
+-- Asked for as the first from a position on, which leaves the planner only the index that is meant.
+select j.receipt_id as id, j.number, j.type, j.source, j.received_at, octet_length(j.payload) as bytes,
+       true as is_for_consumer
+from tenants t cross join unnest($2::bigint[]) as w (number)
+cross join lateral (
+    select * from journal j0
+    where (j0.partition, j0.number) >= (t.partition, w.number) and j0.day between $3::date and $3::date + 2
+    order by j0.partition, j0.number limit 1
+) j
+where t.id = $1 and j.tenant = $1 and j.number = w.number;
+
+-- name: sum_up_receipts
+-- parameters: tenant, receipts uuid[]
+-- index: receipts_pkey or receipts_page, deliveries_owed or deliveries_pkey, endpoints_pkey
+-- What became of each so far. Of a closed one no delivery is read, and of an open one a single consumer's name.
+select r.id, r.expected, r.acked, r.discarded, r.reason::text as reason, r.outcome::text as outcome,
+       d.dead, d.received, d.retrying, d.next_at,
+       (select (select e.name from endpoints e where e.id = t.endpoint_id)
+                   || ': ' || coalesce(t.last_error, t.dead_reason::text)
+        from deliveries t where t.id = d.troubled) as trouble
+from unnest($2::uuid[]) as w (id)
+cross join lateral (select * from receipts r0 where r0.id = w.id and r0.tenant = $1 and r0.void_at is null offset 0) r
+cross join lateral (
+    select count(*) filter (where o.status = 'dead') as dead,
+           count(*) filter (where o.received_at is not null and o.status <> 'dead') as received,
+           count(*) filter (where o.attempts > 0 and o.received_at is null and o.status <> 'dead') as retrying,
+           min(o.due_at) filter (where o.attempts > 0 and o.status = 'pending') as next_at,
+           (array_agg(o.id) filter (where o.last_error is not null or o.status = 'dead'))[1] as troubled
+    from (
+        select * from deliveries d0
+        where r.outcome is null and d0.tenant = $1 and d0.receipt_id = r.id
+          and d0.id between overlay(r.id::text placing '00000000' from 29)::uuid
+                        and overlay(r.id::text placing 'ffffffff' from 29)::uuid
+          and d0.status in ('pending', 'in_flight', 'dead') and d0.discarded_at is null
+          and (d0.attempts > 0 or d0.status = 'dead')
+        order by d0.id limit 10000
+    ) o
+) d;
+
+-- name: gates_of_receipts
+-- parameters: tenant, receipts uuid[]
+-- index: deliveries_pkey
+-- The gates at which something of each waits, as a delivery's `waiting_for` has it. Each lane is asked once, through one
+-- of its deliveries, however many of the receipts wait in it. A hundred of each that wait stand for the rest.
+with lane as materialized (
+    select d.endpoint_id, (array_agg(d.id))[1] as delivery, array_agg(w.id) as receipts, array_agg(d.due_at) as dues
+    from unnest($2::uuid[]) as w (id)
+    cross join lateral (
+        select * from deliveries d0
+        where d0.id between overlay(w.id::text placing '00000000' from 29)::uuid
+                        and overlay(w.id::text placing 'ffffffff' from 29)::uuid and d0.receipt_id = w.id
+          and d0.status::text = 'pending'  -- as text, so that no index of all that is pending is chosen
+        order by d0.id limit 100
+    ) d
+    where d.tenant = $1
+    group by d.endpoint_id
+)
+select distinct w.receipt_id, g.gate
+from lane l
+cross join lateral (
+    select case when s.endpoint_status = 'active' then s.held_reason else 'paused' end as gate,
+           case when s.endpoint_status = 'active' then s.held_until end as until
+    from shown_deliveries s where s.id = l.delivery offset 0
+) g
+cross join lateral unnest(l.receipts, l.dues) as w (receipt_id, due_at)
+where g.gate is not null and (g.until is null or g.until > w.due_at);
+
+-- name: void_among
+-- parameters: receipts uuid[]
+-- index: receipts_pkey
+-- Each was found under its tenant before.
+select r.id from receipts r where r.id = any ($1::uuid[]) and r.void_at is not null;

@@ -1,0 +1,44 @@
+"""Claims about requests that pages from elsewhere have a browser on this machine make, while Relay has no key."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.api.world import JSON, World
+from tests.support.administration import bearer
+from tests.support.asgi import call
+
+REBOUND = [("Host", "evil.example"), ("Accept-Language", "en")]
+CROSS_SITE = [("Host", "127.0.0.1:8080"), ("Origin", "http://evil.example"), ("Sec-Fetch-Site", "cross-site")]
+
+
+@pytest.mark.parametrize("headers", [REBOUND, CROSS_SITE], ids=["rebound", "cross-site"])
+@pytest.mark.parametrize(
+    ("method", "path", "body"),
+    [
+        ("GET", "/v1/receipts", b""),
+        ("POST", "/v1/keys", b'{"name": "x", "scopes": ["admin"]}'),
+        ("POST", "/v1/dead-letters/discard", b"{}"),
+        ("POST", "/v1/events", b'{"type": "order.paid"}'),
+        ("POST", "/v1/events/batch", b'[{"type": "order.paid", "payload": 1}]'),
+    ],
+)
+async def test_without_keys_a_page_from_elsewhere_is_refused(
+    world: World, headers: list[tuple[str, str]], method: str, path: str, body: bytes
+) -> None:
+    reply = await call(world.app, method, path, headers=[*headers, JSON], body=body)
+    assert (reply.status, reply.code) == (401, "credential_missing")
+
+
+async def test_without_keys_a_form_of_another_site_pauses_nothing(world: World) -> None:
+    endpoint = await world.create()
+    reply = await call(world.app, "POST", f"/v1/endpoints/{endpoint['id']}/pause", headers=CROSS_SITE)
+    assert reply.status == 401
+    assert (await world.get(f"/v1/endpoints/{endpoint['id']}")).json()["state"] == "active"
+
+
+@pytest.mark.parametrize("headers", [REBOUND, CROSS_SITE], ids=["rebound", "cross-site"])
+async def test_a_key_is_taken_wherever_it_comes_from(world: World, headers: list[tuple[str, str]]) -> None:
+    key = await world.credentials.key()
+    reply = await call(world.app, "GET", "/v1/receipts", headers=[*headers, bearer(key.secret)])
+    assert reply.status == 200

@@ -1,0 +1,68 @@
+"""Claims about the three signals on a terminal."""
+
+from __future__ import annotations
+
+from io import StringIO
+from itertools import islice
+from typing import Any
+
+import httpx
+import pytest
+from rich.console import Console, Group
+
+from relay.api.examples import ANSWERS
+from relay.cli.client import Client
+from relay.cli.signals import MOST_CONSUMERS, Signals, follow_signals
+
+EXAMPLE: Any = ANSWERS["read_signals"]["200"]["application/json"]
+
+
+def looks(*answers: httpx.Response) -> list[Signals]:
+    """As many looks as there are answers to be had."""
+    left = iter(answers)
+    with httpx.Client(base_url="http://relay", transport=httpx.MockTransport(lambda _: next(left))) as http:
+        return list(islice(follow_signals(Client(http)), len(answers)))
+
+
+def lines(answer: object) -> list[str]:
+    """What a terminal of 80 columns shows of this answer, with single spaces."""
+    (signals,) = looks(httpx.Response(200, json=answer))
+    out = StringIO()
+    Console(file=out, width=80, color_system=None).print(Group(*signals.shown()))
+    return [" ".join(line.split()) for line in out.getvalue().splitlines() if line]
+
+
+def with_inflow(*rows: dict[str, object]) -> object:
+    inflow = EXAMPLE["dead_letter_inflow"]
+    return EXAMPLE | {"dead_letter_inflow": inflow | {"data": [inflow["data"][0] | row for row in rows]}}
+
+
+def test_each_signal_has_its_verdict_its_normal_range_and_its_marks() -> None:
+    assert lines(EXAMPLE)[2:] == [
+        "Commit latency p99 ok 8.2 ms 6.9 ms to 11.8 ms 30 ms 50 ms",
+        "Oldest open receipt ok 42 s up to 86 s 5 min 15 min",
+        "Dead letters, 15 min warning - - 5 20",
+        "ledger warning 7 up to 1 5 20",
+    ]
+
+
+def test_events_without_a_route_page_from_the_first_on() -> None:
+    answer = with_inflow({"consumer": None, "letters": 1200, "normal": None, "verdict": "page"})
+    assert lines(answer)[-1] == "no route page 1,200 not known yet - 1"
+
+
+def test_of_many_consumers_one_that_warns_is_shown_and_the_rest_is_counted() -> None:
+    quiet: dict[str, object] = {"letters": 2, "verdict": "normal"}
+    shown = lines(with_inflow(*[quiet] * MOST_CONSUMERS, {"consumer": "crm", "letters": 1, "reasons": {"refused": 1}}))
+    assert ("crm warning 1 up to 1 1 20" in shown, shown[-1]) == (True, "and 1 more: relay dlq list")
+
+
+@pytest.mark.parametrize("answer", [None, [], {"ok": True}])
+def test_an_answer_that_is_no_relays_is_said_to_be_none(answer: object) -> None:
+    assert lines(answer) == ["! no signals: the answer has none: is RELAY_URL a Relay?"]
+
+
+@pytest.mark.parametrize(("status", "again"), [(401, False), (403, False), (503, True)])
+def test_they_are_asked_for_again_unless_the_key_was_refused(status: int, again: bool) -> None:
+    _, second = looks(httpx.Response(status), httpx.Response(200, json=EXAMPLE))
+    assert (second.told is not None) is again

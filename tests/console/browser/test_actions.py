@@ -1,0 +1,373 @@
+"""Claims about everything that can be done in the console: by its buttons, with script and without, it is done.
+
+Owns how each action is found by its words, and where it is seen to have been done. Invariant: what was done is
+asked of the API, not of the page.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass
+from itertools import count
+from typing import Any
+from urllib.parse import quote
+
+import pytest
+from playwright.async_api import Page, expect
+from starlette.routing import Route
+
+from relay.console.app import ROOMS
+from tests.console.browser.conftest import Visitor
+from tests.support.browser import WITHOUT_SCRIPT, axe
+from tests.support.scene import Scene
+
+_numbers = count(1)
+
+
+@dataclass(frozen=True, slots=True)
+class Hand:
+    """Does what a person does, and has each page on the way judged. Without script there is no judge."""
+
+    page: Page
+    relay: Scene
+    judge: str | None
+
+    async def opens(self, path: str) -> None:
+        """Open a page."""
+        await self.page.goto(path)
+        await self._judged()
+
+    async def fills(self, **fields: str) -> None:
+        """Write into fields, by their labels; underscores stand for spaces."""
+        for label, text in fields.items():
+            await self.page.get_by_label(label.replace("_", " "), exact=True).last.fill(text)
+
+    async def ticks(self, box: str) -> None:
+        """Tick a box by the beginning of its words."""
+        await self.page.locator("main form").last.get_by_role("checkbox", name=box).check()
+
+    async def follows(self, link: str) -> None:
+        """Follow a link by its words."""
+        await self.page.get_by_role("link", name=link, exact=True).click()
+        await self._judged()
+
+    async def unfolds(self, words: str) -> None:
+        """Open what is behind a word."""
+        await self.page.locator("summary", has_text=words).click()
+        await self._judged()
+
+    async def presses(self, button: str) -> None:
+        """Press a button by its words, and see the page that comes of it."""
+        async with self.page.expect_navigation():
+            await self.page.get_by_role("button", name=button, exact=True).click()
+        await self._judged()
+
+    async def reads(self, text: str) -> None:
+        """Raises `AssertionError` unless the page says so."""
+        await expect(self.page.locator("main")).to_contain_text(text)
+
+    async def _judged(self) -> None:
+        await self.page.wait_for_load_state()
+        if self.judge is not None:
+            await axe(self.page, self.judge)
+
+
+def new_name(kind: str) -> str:
+    """A name that nothing has."""
+    return f"{kind}-{next(_numbers)}"
+
+
+def listed(relay: Scene, path: str) -> dict[str, Any]:
+    """What the API lists there, by name or id."""
+    return {each.get("name") or each["id"]: each for each in relay.call("GET", path)["data"]}
+
+
+async def makes_a_key(hand: Hand) -> None:
+    name = new_name("key")
+    await hand.opens("/console/settings/keys")
+    await hand.fills(Name=name)
+    await hand.ticks("read")
+    await hand.presses("Make the key")
+    secret = await hand.page.get_by_label("Secret").input_value()
+    assert secret.startswith("rk_") or len(secret) > 20
+    assert listed(hand.relay, "/v1/keys?limit=100")[name]["scopes"] == ["read"]
+    await hand.follows("I have saved the secret: to the list")
+
+
+async def revokes_a_key(hand: Hand) -> None:
+    name = new_name("leaves")
+    hand.relay.call("POST", "/v1/keys", {"name": name, "scopes": ["read"]})
+    await hand.opens("/console/settings/keys")
+    await hand.unfolds(f"Revoke {name}")
+    await hand.presses(f"Revoke {name}")
+    assert name not in listed(hand.relay, "/v1/keys?limit=100")
+
+
+async def makes_a_source(hand: Hand) -> None:
+    name = new_name("source")
+    await hand.opens("/console/settings/sources")
+    await hand.fills(Name=name)
+    await hand.ticks("bearer")
+    await hand.presses("Make the source")
+    assert await hand.page.get_by_label("Secret").input_value()
+    assert listed(hand.relay, "/v1/sources?limit=100")[name]["auth"] == ["bearer"]
+
+
+def a_source(relay: Scene) -> str:
+    """The name of a new source."""
+    name = new_name("till")
+    relay.call("POST", "/v1/sources", {"name": name, "auth": ["bearer"]})
+    return name
+
+
+async def changes_a_source(hand: Hand) -> None:
+    name = a_source(hand.relay)
+    await hand.opens("/console/settings/sources")
+    await hand.unfolds(f"Change {name}")
+    form = hand.page.locator("form", has=hand.page.get_by_role("button", name=f"Change {name}"))
+    await form.get_by_role("checkbox", name="bearer").uncheck()
+    await form.get_by_role("checkbox", name="hmac").check()
+    await hand.presses(f"Change {name}")
+    assert listed(hand.relay, "/v1/sources?limit=100")[name]["auth"] == ["hmac"]
+
+
+async def rotates_a_source(hand: Hand) -> None:
+    name = a_source(hand.relay)
+    await hand.opens("/console/settings/sources")
+    await hand.unfolds(f"Rotate {name}")
+    await hand.presses(f"Rotate {name}")
+    assert await hand.page.get_by_label("Secret").input_value()
+    assert listed(hand.relay, "/v1/sources?limit=100")[name]["previous_secret_expires_at"]
+
+
+async def removes_a_source(hand: Hand) -> None:
+    name = a_source(hand.relay)
+    await hand.opens("/console/settings/sources")
+    await hand.unfolds(f"Remove {name}")
+    await hand.presses(f"Remove {name}")
+    assert name not in listed(hand.relay, "/v1/sources?limit=100")
+
+
+async def puts_a_schema(hand: Hand) -> None:
+    name = new_name("schema.of")
+    await hand.opens("/console/settings/schemas")
+    await hand.fills(Event_type=name, Version="v1", **{"JSON Schema (2020-12)": json.dumps({"type": "object"})})
+    await hand.presses("Put it into the catalogue")
+    assert hand.relay.call("GET", f"/v1/schemas/{name}/v1") == {"type": "object"}
+
+
+async def makes_a_tenant(hand: Hand) -> None:
+    await a_tenant(hand)
+
+
+async def a_tenant(hand: Hand) -> str:
+    """The id of a new tenant, on the page of all."""
+    name = new_name("acct_made")
+    await hand.opens("/console/settings/tenants")
+    await hand.fills(Id=name, Name="Made by hand")
+    await hand.presses("Make the tenant")
+    await hand.reads(name)
+    return name
+
+
+async def looks_at_a_tenant(hand: Hand) -> None:
+    name = await a_tenant(hand)
+    await hand.presses(f"Look at {name}")
+    await expect(hand.page.locator(".who")).to_contain_text(name)
+
+
+async def changes_a_tenant(hand: Hand) -> None:
+    name = await a_tenant(hand)
+    await hand.unfolds(f"Refuse types without a schema of {name}")
+    await hand.presses(f"Refuse types without a schema of {name} now")
+    await expect(hand.page.get_by_role("row").filter(has_text=name)).to_contain_text("refused")
+
+
+async def removes_a_tenant(hand: Hand) -> None:
+    name = await a_tenant(hand)
+    await hand.unfolds(f"Remove {name}")
+    await hand.presses(f"Remove {name}")
+    await expect(hand.page.locator("tbody")).not_to_contain_text(name)
+
+
+def receipt(relay: Scene, name: str) -> tuple[str, dict[str, Any]]:
+    """The page of a receipt, and its deliveries by consumer."""
+    shown = relay.call("GET", f"/v1/receipts/{relay.receipts[name]}")
+    return f"/console/receipts/{shown['receipt_id']}", {each["consumer"]: each for each in shown["deliveries"]}
+
+
+async def redrives_an_event(hand: Hand) -> None:
+    path, before = receipt(hand.relay, "dead")
+    await hand.opens(path)
+    await hand.page.locator(f'a[href="{path}/redrive?consumer=warehouse"]').click()
+    await hand.reads("label-printer")
+    await hand.page.locator("main form button").click()
+    await hand.page.wait_for_url(f"**{path}?*")
+    assert receipt(hand.relay, "dead")[1]["warehouse"]["generation"] == before["warehouse"]["generation"] + 1
+
+
+async def acks_an_event(hand: Hand) -> None:
+    hand.relay.receipts["by-hand"] = hand.relay.send("payout.made")
+    await hand.relay.until(hand.relay.receipts["by-hand"], lambda each: each["payouts"]["waiting_for"] == "ack", "ack")
+    path, _ = receipt(hand.relay, "by-hand")
+    await hand.opens(path)
+    await hand.page.locator(f'a[href="{path}/ack?consumer={quote("payouts")}"]').click()
+    await hand.page.locator("main form button").click()
+    await hand.page.wait_for_url(f"**{path}?*")
+    assert receipt(hand.relay, "by-hand")[1]["payouts"]["acked_at"]
+
+
+async def gives_up_an_event(hand: Hand) -> None:
+    hand.relay.receipts["given-up"] = hand.relay.send("order.shipped")
+    await hand.relay.until(hand.relay.receipts["given-up"], lambda each: each["warehouse"]["status"] == "dead", "dead")
+    path, _ = receipt(hand.relay, "given-up")
+    await hand.opens(path)
+    await hand.page.locator(f'a[href^="{path}/discard"]').first.click()
+    await hand.page.locator("main form button").last.click()
+    await hand.page.wait_for_url(f"**{path}?*")
+    assert receipt(hand.relay, "given-up")[1]["warehouse"]["discarded_at"]
+
+
+async def gives_up_what_fits(hand: Hand) -> None:
+    kind = new_name("invoice.lost")
+    lost = hand.relay.send(kind)
+    await hand.opens(f"/console/dead-letters?type={kind}")
+    await hand.page.get_by_role("link", name="Discard what fits").click()
+    await hand.reads("1 dead letter is given up")
+    await hand.page.locator("main input[name=sure]").check()
+    await hand.page.locator("main form button").click()
+    await hand.reads("Done.")
+    assert hand.relay.call("GET", f"/v1/receipts/{lost}")["outcome"] == "closed_incomplete"
+
+
+def an_endpoint(relay: Scene) -> tuple[str, str]:
+    """A new endpoint that nothing is sent to: its page and its name."""
+    name = new_name("endpoint")
+    made = relay.endpoint(name, relay.nowhere, event_types=["nothing.of.this"])
+    return f"/console/endpoints/{made}", name
+
+
+def shown(relay: Scene, path: str) -> Any:
+    """An endpoint at the API, by its page."""
+    return relay.call("GET", f"/v1/endpoints/{path.rpartition('/')[2]}")
+
+
+async def creates_an_endpoint(hand: Hand) -> None:
+    name = new_name("made")
+    await hand.opens("/console/endpoints/new")
+    await hand.fills(Name=name, Url=hand.relay.nowhere, Event_types="order.refunded")
+    await hand.presses("Create the endpoint")
+    assert (await hand.page.get_by_label("Secret").input_value()).startswith("whsec_")
+    assert listed(hand.relay, "/v1/endpoints?limit=100")[name]["event_types"] == ["order.refunded"]
+
+
+async def edits_an_endpoint(hand: Hand) -> None:
+    path, _ = an_endpoint(hand.relay)
+    await hand.opens(f"{path}/edit")
+    await hand.page.get_by_label("Burst").fill("7")
+    await hand.presses("Save the changes")
+    assert shown(hand.relay, path)["burst"] == 7
+
+
+async def pauses_an_endpoint(hand: Hand) -> None:
+    path, name = an_endpoint(hand.relay)
+    await hand.opens(path)
+    await hand.follows("Pause")
+    await hand.presses(f"Pause {name}")
+    assert shown(hand.relay, path)["state"] == "paused"
+
+
+async def resumes_an_endpoint(hand: Hand) -> None:
+    path, name = an_endpoint(hand.relay)
+    hand.relay.call("POST", f"/v1/endpoints/{path.rpartition('/')[2]}/pause")
+    await hand.opens(f"{path}/resume")
+    await hand.presses(f"Resume {name}")
+    assert shown(hand.relay, path)["state"] == "active"
+
+
+async def rotates_a_secret(hand: Hand) -> None:
+    path, _ = an_endpoint(hand.relay)
+    await hand.opens(f"{path}/rotate")
+    await hand.page.locator("main form button").click()
+    assert (await hand.page.get_by_label("Secret").input_value()).startswith("whsec_")
+    assert shown(hand.relay, path)["previous_secret_expires_at"]
+
+
+async def pings_an_endpoint(hand: Hand) -> None:
+    await hand.opens(f"/console/endpoints/{hand.relay.endpoints['ledger-writer']}/test")
+    await hand.page.locator("main form button").click()
+    await hand.reads("What came of the test")
+
+
+async def removes_an_endpoint(hand: Hand) -> None:
+    path, name = an_endpoint(hand.relay)
+    await hand.opens(f"{path}/remove")
+    await hand.presses(f"Remove {name}")
+    assert name not in listed(hand.relay, "/v1/endpoints?limit=100")
+
+
+Action = Callable[[Hand], Awaitable[None]]
+
+SETTINGS = "/console/settings"
+ACTIONS: Mapping[str, Action] = {
+    f"{SETTINGS}/keys": makes_a_key,
+    f"{SETTINGS}/keys/{{id}}/revoke": revokes_a_key,
+    f"{SETTINGS}/sources": makes_a_source,
+    f"{SETTINGS}/sources/{{id}}/change": changes_a_source,
+    f"{SETTINGS}/sources/{{id}}/rotate": rotates_a_source,
+    f"{SETTINGS}/sources/{{id}}/remove": removes_a_source,
+    f"{SETTINGS}/schemas": puts_a_schema,
+    f"{SETTINGS}/tenants": makes_a_tenant,
+    f"{SETTINGS}/tenants/look": looks_at_a_tenant,
+    f"{SETTINGS}/tenants/{{id}}/change": changes_a_tenant,
+    f"{SETTINGS}/tenants/{{id}}/remove": removes_a_tenant,
+    "/console/receipts/{id}/redrive": redrives_an_event,
+    "/console/receipts/{id}/ack": acks_an_event,
+    "/console/receipts/{id}/discard": gives_up_an_event,
+    "/console/dead-letters/discard": gives_up_what_fits,
+    "/console/endpoints/new": creates_an_endpoint,
+    "/console/endpoints/{id}/edit": edits_an_endpoint,
+    "/console/endpoints/{id}/pause": pauses_an_endpoint,
+    "/console/endpoints/{id}/resume": resumes_an_endpoint,
+    "/console/endpoints/{id}/rotate": rotates_a_secret,
+    "/console/endpoints/{id}/test": pings_an_endpoint,
+    "/console/endpoints/{id}/remove": removes_an_endpoint,
+}
+"""Each action by its route."""
+
+ELSEWHERE = {
+    "/console/sign-in": "test_frame.py",
+    "/console/sign-out": "test_frame.py",
+    "/console/dead-letters/redrive": "test_dead_letters.py",
+}
+"""Actions that have tests of their own."""
+
+OPERATORS = f"{SETTINGS}/tenants"
+
+
+@pytest.fixture(scope="module")
+def operator(relay: Scene) -> str:
+    """The secret of an operator's key."""
+    made = relay.installation.run("keys", "create", "operates", "--local", "--scope", "operator", "--json")
+    assert made.returncode == 0, made.stderr
+    return str(json.loads(made.stdout)["secret"])
+
+
+@pytest.mark.parametrize("route", ACTIONS)
+async def test_an_action_does_what_it_says(visitor: Visitor, operator: str, axe_script: str, route: str) -> None:
+    """And each page on its way is judged by axe-core."""
+    _, page = await visitor.signed_in(key=operator if route.startswith(OPERATORS) else None)
+    await ACTIONS[route](Hand(page, visitor.relay, axe_script))
+
+
+@pytest.mark.parametrize("route", ACTIONS)
+async def test_an_action_needs_no_script(visitor: Visitor, operator: str, route: str) -> None:
+    _, page = await visitor.signed_in(WITHOUT_SCRIPT, key=operator if route.startswith(OPERATORS) else None)
+    await ACTIONS[route](Hand(page, visitor.relay, None))
+
+
+def test_everything_that_can_be_done_is_done_here() -> None:
+    routes = [route for room in ROOMS for route in room.routes if isinstance(route, Route)]
+    done = {route.path for route in routes if "POST" in (route.methods or ())}
+    assert done == {*ACTIONS, *ELSEWHERE}

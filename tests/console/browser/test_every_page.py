@@ -1,0 +1,86 @@
+"""Claims about every page of the console, whichever there are: each is for everybody, however they look at it."""
+
+from __future__ import annotations
+
+import httpx
+import pytest
+from playwright.async_api import ViewportSize
+
+from relay.console.headers import POLICY
+from relay.console.rendering import NAVIGATION
+from relay.console.sessions import COOKIE
+from tests.console.browser.conftest import Visitor
+from tests.console.browser.pages import patterns, urls
+from tests.support.browser import axe, fits
+from tests.support.installation import TRUSTING_NOBODY
+from tests.support.scene import Scene
+
+ANSWER_SECONDS = 30.0
+LAPTOP: ViewportSize = {"width": 1280, "height": 720}
+PHONE: ViewportSize = {"width": 360, "height": 740}
+
+
+async def pages(pattern: str, scene: Scene, cookie: str) -> list[str]:
+    """The urls of a route at which there is a whole page, not a part of one, a stream or a file. Each has to answer,
+    and to forbid what no page needs."""
+    found = []
+    async with httpx.AsyncClient(
+        base_url=scene.gateway.url, verify=TRUSTING_NOBODY, trust_env=False, timeout=ANSWER_SECONDS
+    ) as client:
+        client.cookies.set(COOKIE, cookie)
+        for url in urls(pattern, scene):
+            async with client.stream("GET", url) as answer:
+                assert answer.status_code == 200, f"{url}: {answer.status_code}; tests/console/browser/pages.py"
+                assert answer.headers["content-security-policy"] == POLICY
+                assert answer.headers["x-content-type-options"] == "nosniff"
+                if answer.headers["content-type"].startswith("text/html"):
+                    is_page = (await answer.aread()).lstrip().startswith(b"<!doctype html>")
+                    found += [url] if is_page else []
+    return found
+
+
+@pytest.mark.parametrize("pattern", [each for each in patterns() if each != "/console/sign-in"])
+async def test_a_page_is_for_everybody(visitor: Visitor, axe_script: str, pattern: str) -> None:
+    """axe-core finds nothing in light, dark, forced colours or on a phone, where nothing scrolls sideways."""
+    watch, page = await visitor.signed_in()
+    (cookie,) = await watch.context.cookies()
+    for url in await pages(pattern, visitor.relay, cookie["value"]):
+        await page.set_viewport_size(LAPTOP)
+        await page.emulate_media(color_scheme="light", forced_colors="none")
+        await page.goto(url)
+        assert await page.locator("h1").count() == 1, url
+        await axe(page, axe_script)
+        await page.emulate_media(color_scheme="dark")
+        await axe(page, axe_script)
+        await page.emulate_media(color_scheme="light", forced_colors="active")
+        await axe(page, axe_script)
+        await page.emulate_media(forced_colors="none")
+        await page.set_viewport_size(PHONE)
+        await fits(page)
+        await axe(page, axe_script)
+
+
+@pytest.mark.parametrize("path", [path for path, _ in NAVIGATION])
+async def test_no_column_of_a_list_is_out_of_sight_on_a_laptop(visitor: Visitor, path: str) -> None:
+    _, page = await visitor.signed_in({"viewport": LAPTOP})
+    await page.goto(path)
+    hidden = await page.locator(".scroll").evaluate_all("all => all.map(each => each.scrollWidth - each.clientWidth)")
+    assert not any(hidden)
+
+
+async def test_signing_in_is_for_everybody(visitor: Visitor, axe_script: str) -> None:
+    watch = await visitor.comes()
+    page = await watch.context.new_page()
+    await page.goto("/console/sign-in")
+    for scheme in ("light", "dark"):
+        await page.emulate_media(color_scheme=scheme)
+        await axe(page, axe_script)
+    await page.set_viewport_size(PHONE)
+    await fits(page)
+    await axe(page, axe_script)
+
+
+def test_every_place_of_the_navigation_is_a_page() -> None:
+    known = set(patterns())
+    missing = [href for href, _ in NAVIGATION if href not in known]
+    assert not missing

@@ -1,0 +1,180 @@
+"""Claims about the frame of the pages, as a real browser has it: who gets in, what it keeps, and what it lets be."""
+
+from __future__ import annotations
+
+import httpx
+from playwright.async_api import Page, expect
+
+from relay.console.rendering import NAVIGATION
+from relay.console.sessions import COOKIE
+from tests.console.browser.conftest import Visitor, sign_in
+from tests.support.browser import WITHOUT_SCRIPT, Watch
+from tests.support.installation import TRUSTING_NOBODY
+from tests.support.scene import Scene
+
+SIGN_IN = "**/console/sign-in?*"
+
+
+async def token_of(page: Page) -> str:
+    """The token of a page's forms."""
+    return str(await page.locator("input[name=csrf]").first.input_value())
+
+
+async def cookie_of(watch: Watch) -> str:
+    """The session's token."""
+    (cookie,) = [each for each in await watch.context.cookies() if each.get("name") == COOKIE]
+    return str(cookie.get("value"))
+
+
+async def sign_out(scene: Scene, cookie: str, **fields: str) -> httpx.Response:
+    """Send that form with that cookie, from nowhere."""
+    async with httpx.AsyncClient(base_url=scene.gateway.url, verify=TRUSTING_NOBODY, trust_env=False) as client:
+        client.cookies.set(COOKIE, cookie)
+        return await client.post("/console/sign-out", data={"with": "a form", **fields})
+
+
+async def is_over(watch: Watch) -> bool:
+    """Whether the session of a context has ended, as the next page shows."""
+    page = await watch.context.new_page()
+    await page.goto("/console/")
+    return page.url.partition("?")[0].endswith("/console/sign-in")
+
+
+async def test_a_key_that_may_change_things_signs_in(visitor: Visitor) -> None:
+    _, page = await visitor.signed_in()
+    await expect(page.get_by_role("heading", level=1)).to_have_text("Overview")
+    await expect(page.get_by_role("status")).to_have_text("You are signed in.")
+
+
+async def test_a_key_that_may_look_signs_in(visitor: Visitor) -> None:
+    _, page = await visitor.signed_in(key=visitor.relay.read)
+    await expect(page.get_by_role("heading", level=1)).to_have_text("Overview")
+
+
+async def test_who_comes_by_a_link_is_led_there_after_signing_in(visitor: Visitor) -> None:
+    watch = await visitor.comes()
+    page = await watch.context.new_page()
+    await page.goto("/console/events?type=an.alert")
+    await page.get_by_label("API key").fill(visitor.relay.read)
+    await page.keyboard.press("Enter")
+    await page.wait_for_url("**/console/events?type=an.alert*")
+
+
+async def test_a_wrong_key_is_told_so_and_is_not_shown_again(visitor: Visitor) -> None:
+    watch = await visitor.comes()
+    page = await watch.context.new_page()
+    with watch.expecting("401"):
+        await sign_in(page, "rk_nobody's")
+        await expect(page.get_by_role("alert")).to_be_visible()
+    assert "nobody" not in await page.content()
+    assert await is_over(watch)
+
+
+async def test_signing_in_and_out_needs_no_script(visitor: Visitor) -> None:
+    _, page = await visitor.signed_in(WITHOUT_SCRIPT)
+    await page.get_by_role("button", name="Sign out").click()
+    await expect(page.get_by_role("status")).to_have_text("You are signed out.")
+
+
+async def test_signing_out_ends_the_session_for_a_copied_cookie_too(visitor: Visitor) -> None:
+    watch, page = await visitor.signed_in()
+    copied = await visitor.comes()
+    await copied.context.add_cookies(await watch.context.cookies())  # type: ignore[arg-type] # read here, written there
+    assert not await is_over(copied)
+    await page.get_by_role("button", name="Sign out").click()
+    await page.wait_for_url(SIGN_IN)
+    assert await is_over(copied)
+
+
+async def test_a_session_of_a_revoked_key_ends_with_the_next_click(visitor: Visitor) -> None:
+    relay = visitor.relay
+    key = relay.call("POST", "/v1/keys", {"name": "leaves-soon", "scopes": ["read"]})
+    _, page = await visitor.signed_in(key=key["secret"])
+    await page.goto("/console/events")
+    relay.call("DELETE", f"/v1/keys/{key['id']}")
+    await page.get_by_role("link", name="Overview").click()
+    await page.wait_for_url(SIGN_IN)
+
+
+async def test_a_live_page_whose_session_is_over_leads_to_signing_in_by_itself(visitor: Visitor) -> None:
+    relay = visitor.relay
+    key = relay.call("POST", "/v1/keys", {"name": "leaves-unseen", "scopes": ["read"]})
+    _, page = await visitor.signed_in(key=key["secret"])
+    await page.goto("/console/tail")
+    relay.call("DELETE", f"/v1/keys/{key['id']}")
+    await page.wait_for_url(SIGN_IN)
+
+
+async def test_no_script_can_read_the_cookie(visitor: Visitor) -> None:
+    watch, page = await visitor.signed_in()
+    assert await page.evaluate("document.cookie") == ""
+    (cookie,) = await watch.context.cookies()
+    assert cookie.get("httpOnly")
+    assert cookie.get("sameSite") == "Lax"
+    assert cookie.get("path") == "/console"
+
+
+async def test_a_form_without_a_token_changes_nothing(visitor: Visitor) -> None:
+    watch, _ = await visitor.signed_in()
+    assert (await sign_out(visitor.relay, await cookie_of(watch))).status_code == 403
+    assert not await is_over(watch)
+
+
+async def test_a_form_with_the_token_of_another_session_changes_nothing(visitor: Visitor) -> None:
+    watch, _ = await visitor.signed_in()
+    _, other = await visitor.signed_in()
+    assert (await sign_out(visitor.relay, await cookie_of(watch), csrf=await token_of(other))).status_code == 403
+    assert not await is_over(watch)
+
+
+async def test_a_form_with_its_own_token_does_what_it_says(visitor: Visitor) -> None:
+    watch, page = await visitor.signed_in()
+    assert (await sign_out(visitor.relay, await cookie_of(watch), csrf=await token_of(page))).status_code == 303
+    assert await is_over(watch)
+
+
+async def test_the_keyboard_goes_through_the_frame_from_the_link_that_skips_it(visitor: Visitor) -> None:
+    _, page = await visitor.signed_in()
+    reached = []
+    for _ in range(len(NAVIGATION) + 3):
+        await page.keyboard.press("Tab")
+        reached.append(await page.evaluate("document.activeElement.innerText"))
+    assert reached == ["Skip to the content", "Relay", *(name for _, name in NAVIGATION), "Sign out"]
+
+
+async def test_what_has_the_keyboard_is_seen_to_have_it(visitor: Visitor) -> None:
+    _, page = await visitor.signed_in()
+    for _ in range(len(NAVIGATION) + 3):
+        await page.keyboard.press("Tab")
+        focused = page.locator(":focus")
+        await expect(focused).to_be_in_viewport()
+        assert await focused.evaluate("each => getComputedStyle(each).outlineStyle") == "solid"
+
+
+async def test_the_link_that_skips_leads_the_keyboard_to_the_content(visitor: Visitor) -> None:
+    _, page = await visitor.signed_in()
+    await page.keyboard.press("Tab")
+    await page.keyboard.press("Enter")
+    assert await page.evaluate("document.activeElement.id") == "content"
+
+
+async def test_a_page_that_is_not_there_leads_to_the_overview(visitor: Visitor) -> None:
+    watch, page = await visitor.signed_in()
+    with watch.expecting("404"):
+        await page.goto("/console/nowhere")
+    await page.get_by_role("link", name="To the overview").click()
+    await expect(page.get_by_role("heading", level=1)).to_have_text("Overview")
+
+
+async def test_a_second_click_does_not_cost_the_secret_that_the_first_one_made(visitor: Visitor) -> None:
+    _, page = await visitor.signed_in()
+    await page.goto(f"/console/endpoints/{visitor.relay.endpoints['search-index']}/rotate")
+    held_back = await page.locator("main form button").evaluate("""(button) => {
+      const heldBack = [];
+      window.addEventListener("submit", (event) => heldBack.push(event.defaultPrevented));
+      button.click();
+      button.click();
+      return heldBack;
+    }""")
+    assert held_back == [False, True]
+    await expect(page.get_by_role("heading", level=1)).to_have_text("The new secret of search-index")

@@ -1,0 +1,209 @@
+"""Claims about what senders, receivers and colleagues write: on every page it is text, whatever it looks like. C172.
+
+Owns a Relay in which everything that anybody else can write is hostile, and a receiver that answers so. Pages are those
+of the application's routes. That the text is there to be read is claimed as well, or nothing would be claimed at all.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+from urllib.parse import quote
+
+import httpx
+import pytest
+from playwright.async_api import Page
+
+from relay.console.sessions import COOKIE
+from tests.console.browser.conftest import Visitor
+from tests.console.browser.pages import patterns, urls
+from tests.support.browser import PHONE, BrowserProgram, fits
+from tests.support.database import Server
+from tests.support.installation import TRUSTING_NOBODY, Installation, free_port
+from tests.support.scene import THRICE, Scene, started
+from tests.support.scripted_server import Peer, ScriptedServer
+from tests.system.conftest import ended, fresh_database
+
+_KNOWN = re.compile(r"; known are ([a-z_, ]+)<")
+MARK = "hostile-mark"
+BIDI = "\N{RIGHT-TO-LEFT OVERRIDE}exe.gpj\N{POP DIRECTIONAL FORMATTING}\N{RIGHT-TO-LEFT ISOLATE}\N{LEFT-TO-RIGHT MARK}"
+LONG = "W" * 3000
+ANSWER_SECONDS = 30.0
+
+
+def hostile(kind: str, most: int | None = None) -> str:
+    """Text that would be an element, an attribute, a script or a template, wherever it is placed unescaped."""
+    short = f"<{MARK}>{kind}</{MARK}><img src=x onerror=alert(1)>"
+    whole = (
+        f"{short}<script>alert(2)</script>\"'><svg onload=alert(3)>{{{{1234*5678}}}}{{% raw %}}"
+        "</textarea></title></pre>--><!-- javascript:alert(4) "
+        "<a href=javascript:alert(5)>x</a><iframe srcdoc='<script>alert(6)</script>'>"
+    )
+    return short if most is not None else whole
+
+
+SHOWN = ("event-id", "payload", "answer-body", "consumer", "header", "key-name", "schema")
+"""What is to be read on some page."""
+
+
+def answer(peer: Peer) -> None:
+    """What a receiver can write: the reason phrase, headers, and a body that says it is a page."""
+    body = (hostile("answer-body") + BIDI + "\0" + LONG).encode()
+    head = (
+        f"HTTP/1.1 422 <script>alert('reason')</script><{MARK}>\r\nX-A: <img src=x onerror=alert(2)>\r\n"
+        f"Retry-After: <{MARK}>\r\nContent-Type: text/html\r\nContent-Length: {len(body)}\r\nConnection: close\r\n\r\n"
+    )
+    if peer.read_request() is not None:
+        peer.send(head.encode() + body)
+
+
+async def write_everything(scene: Scene, receiver: ScriptedServer) -> None:
+    """Let all that others can write be hostile."""
+    path = "/hook?a=%22%3E%3Cscript%3Ealert(1)%3C/script%3E&b=javascript:alert(2)"
+    name = hostile("consumer", 100)
+    fields: dict[str, Any] = {"event_types": ["W" * 128, "hostile.*"], "retry": THRICE}
+    scene.endpoint(name, receiver.url(path), headers={"X-Hostile": hostile("header").replace("\n", " ")}, **fields)
+    scene.endpoint(f"<{MARK}>{'W' * 60}", receiver.url("/second"), event_types=["hostile.*"], ack="explicit")
+    scene.endpoint(f"<{MARK}>paused", receiver.url("/third"), event_types=["hostile.*"])
+    scene.call("POST", f"/v1/endpoints/{scene.endpoints[f'<{MARK}>paused']}/pause")
+    scene.looked_at = list(scene.endpoints)
+    scene.call("POST", "/v1/keys", {"name": hostile("key-name", 100), "scopes": ["read"]})
+    scene.call("POST", "/v1/sources", {"name": "javascript/alert.1", "auth": ["bearer", "hmac"]})
+    schema = {"title": hostile("schema"), "$comment": hostile("schema"), "properties": {hostile("schema"): {}}}
+    scene.schema("hostile.schema/v1", schema)
+
+    payload = {hostile("payload"): [hostile("payload"), BIDI, "\0", LONG, "\N{PILE OF POO}"], "lone": "\ud83d"}
+    named = json.dumps(hostile("event-id").replace(" ", "/")[:250])
+    raw = json.dumps({"type": "W" * 128, "data": payload})
+    receipts = scene.receipts
+    receipts["json"] = scene.send("", raw.encode(), idempotency_key=named)
+    for kind in ("text/html", "image/svg+xml", f'text/plain; charset="<{MARK}>"', "application/xml"):
+        sent = hostile("payload").encode() + b"\0\xff\xfe" + BIDI.encode()
+        receipts[kind] = scene.send("", sent, content_type=kind, relay_event_type="hostile.raw")
+    cloud = {"ce-specversion": "1.0", "ce-type": "hostile.cloud", "ce-source": "javascript:alert(1)"}
+    cloud |= {"ce-id": quote(hostile("event-id"))[:255], "ce-subject": quote(hostile("subject"))}
+    receipts["cloudevent"] = scene.send("", b"<svg onload=alert(1)>", content_type="image/svg+xml", **cloud)
+    await scene.until(receipts["json"], lambda each: each[name]["status"] == "dead", "a dead letter")
+    await scene.until(receipts["text/html"], lambda each: each[name]["status"] == "dead", "another one")
+
+
+@pytest.fixture(scope="module")
+def relay(
+    browser_program: BrowserProgram,
+    database_server: Server,
+    template_database: str,
+    tmp_path_factory: pytest.TempPathFactory,
+    request: pytest.FixtureRequest,
+) -> Iterator[Scene]:
+    """A Relay to which nobody means well."""
+    with fresh_database(database_server, template_database) as dsn, ScriptedServer(answer) as receiver:
+        for installation in ended(Installation(tmp_path_factory.mktemp("hostile"), dsn), request):
+            scene = started(installation, free_port())
+            asyncio.run(write_everything(scene, receiver))
+            yield scene
+
+
+_ACTIVE = """(mark) => {
+  const found = [];
+  const ours = new URL(location.href).origin;
+  for (const each of document.querySelectorAll("*")) {
+    const says = each.outerHTML.slice(0, 200);
+    if (each.localName === mark || ["iframe", "object", "embed", "base", "foreignobject"].includes(each.localName))
+      found.push(says);
+    if (each.localName === "script" && !each.src.startsWith(ours + "/console/static/")) found.push(says);
+    for (const attribute of each.attributes) {
+      const leads = ["href", "src", "action", "formaction", "xlink:href", "data", "poster"].includes(attribute.name);
+      if (attribute.name.startsWith("on") || ["style", "srcdoc"].includes(attribute.name)) found.push(says);
+      if (leads && new URL(attribute.value, location.href).origin !== ours) found.push(says);
+    }
+  }
+  return found;
+}"""
+
+_READ = """() => [document.body.textContent,
+  ...[...document.querySelectorAll("input, textarea")].map((each) => each.value)].join("\\n")"""
+
+
+async def assert_inert(page: Page) -> str:
+    """Raises `AssertionError` if anything hostile is alive on the page; answers what can be read there."""
+    assert await page.evaluate(_ACTIVE, MARK) == [], page.url
+    read: str = await page.evaluate(_READ)
+    assert "7006652" not in read, f"{page.url}: a template was filled in"
+    return read
+
+
+async def whole_pages(scene: Scene, cookie: str, asked_for: str = "") -> dict[str, int]:
+    """The url of each whole page, with its status; with that text in every parameter that it knows, or in one that it
+    does not."""
+    found = {}
+    async with httpx.AsyncClient(
+        base_url=scene.gateway.url, verify=TRUSTING_NOBODY, trust_env=False, timeout=ANSWER_SECONDS
+    ) as client:
+        client.cookies.set(COOKIE, cookie)
+        for url in (url for pattern in patterns() for url in urls(pattern, scene)):
+            for asked in [url] if not asked_for else await _with(client, url, quote(asked_for)):
+                async with client.stream("GET", asked) as answered:
+                    kind = answered.headers.get("content-type", "")
+                    body = (await answered.aread()).lstrip() if kind.startswith("text/html") else b""
+                    if body.startswith(b"<!doctype html>"):
+                        found[asked] = answered.status_code
+    return found
+
+
+async def _with(client: httpx.AsyncClient, url: str, text: str) -> list[str]:
+    """The url with that text as the name and value of a parameter, and in those that it names as known."""
+    joint = "&" if "?" in url else "?"
+    unknown = f"{url}{joint}{text}={text}"
+    named = _KNOWN.search((await client.get(unknown)).text)
+    known = [] if named is None else [name for name in named[1].split(", ") if f"{name}=" not in url]
+    return [unknown, f"{url}{joint}{'&'.join(f'{name}={text}' for name in ('said', *known))}"]
+
+
+async def test_what_others_write_is_text_on_every_page(visitor: Visitor) -> None:
+    watch, page = await visitor.signed_in()
+    (cookie,) = await watch.context.cookies()
+    read = ""
+    for url in await whole_pages(visitor.relay, cookie["value"]):
+        await page.goto(url)
+        read += await assert_inert(page)
+    assert [kind for kind in SHOWN if f"<{MARK}>{kind}" not in read] == []
+
+
+async def test_what_others_write_makes_no_page_wider_than_a_phone(visitor: Visitor) -> None:
+    watch, page = await visitor.signed_in(PHONE)
+    (cookie,) = await watch.context.cookies()
+    for url in await whole_pages(visitor.relay, cookie["value"]):
+        await page.goto(url)
+        await fits(page)
+
+
+@pytest.mark.parametrize("text", [hostile("query"), "javascript:alert(1)//", "\0", "\N{RIGHT-TO-LEFT OVERRIDE}", LONG])
+async def test_what_stands_in_a_url_is_text_on_every_page(visitor: Visitor, text: str) -> None:
+    watch, page = await visitor.signed_in()
+    (cookie,) = await watch.context.cookies()
+    for url, status in (await whole_pages(visitor.relay, cookie["value"], text)).items():
+        assert status in {200, 400, 404}, url
+        with watch.expecting(*([f"status of {status}"] if status != 200 else [])):
+            await page.goto(url)
+            await assert_inert(page)
+
+
+async def test_no_download_is_a_page(visitor: Visitor) -> None:
+    """Whatever is no page, part of one or stream is a file: plain text that is not sniffed, to be kept. C172."""
+    relay = visitor.relay
+    watch, _ = await visitor.signed_in()
+    (cookie,) = await watch.context.cookies()
+    async with httpx.AsyncClient(
+        base_url=relay.gateway.url, verify=TRUSTING_NOBODY, trust_env=False, timeout=ANSWER_SECONDS
+    ) as client:
+        client.cookies.set(COOKIE, cookie["value"])
+        for url in (url for pattern in patterns() for url in urls(pattern, relay)):
+            async with client.stream("GET", url) as answered:
+                kind = answered.headers.get("content-type", "")
+                assert answered.headers["x-content-type-options"] == "nosniff"
+                if answered.status_code == 200 and not kind.startswith(("text/html", "text/event-stream")):
+                    assert kind.startswith("text/plain"), url
+                    assert answered.headers["content-disposition"].startswith("attachment"), url

@@ -1,0 +1,73 @@
+"""Claims about all live parts in a real browser: among many tabs, and under the keyboard."""
+
+from __future__ import annotations
+
+from itertools import cycle, islice
+
+from playwright.async_api import Page, expect
+
+from tests.console.browser.conftest import Visitor
+
+TABS = 10
+"""More than the six connections that a browser opens to one host."""
+
+_SIGHT = """(hidden) => {
+  Object.defineProperty(document, "hidden", {value: hidden, configurable: true});
+  document.dispatchEvent(new Event("visibilitychange"));
+}"""
+
+
+async def put(page: Page, *, in_sight: bool) -> None:
+    """Tell a page what a browser tells it when one changes tabs; under Playwright every page is always in sight."""
+    await page.evaluate(_SIGHT, not in_sight)
+
+
+async def live(page: Page, path: str) -> None:
+    """Open a page, and return once it is live."""
+    await page.goto(path)
+    await expect(page.locator("[data-live]")).to_have_text("live")
+
+
+async def test_ten_tabs_with_live_pages_all_load_in_one_browser(visitor: Visitor) -> None:
+    watch, page = await visitor.signed_in()
+    paths = ["/console/", "/console/tail", f"/console/receipts/{visitor.relay.receipts['retried']}"]
+    for path in islice(cycle(paths), TABS):
+        await put(page, in_sight=False)
+        page = await watch.context.new_page()
+        await live(page, path)
+
+
+async def test_a_tail_that_comes_back_into_sight_shows_what_came_meanwhile_once(visitor: Visitor) -> None:
+    _, page = await visitor.signed_in()
+    await live(page, "/console/tail")
+    before = visitor.relay.send("order.paid")
+    await expect(page.get_by_role("link", name=before)).to_have_count(1)
+    await put(page, in_sight=False)
+    meanwhile = visitor.relay.send("order.paid")
+    async with page.expect_request("**/console/tail/live*"):
+        await put(page, in_sight=True)
+    await expect(page.get_by_role("link", name=meanwhile)).to_have_count(1)
+    await expect(page.get_by_role("link", name=before)).to_have_count(1)
+
+
+async def test_a_receipt_that_closed_out_of_sight_is_shown_closed_and_not_as_out_of_date(visitor: Visitor) -> None:
+    receipt = visitor.relay.receipts["unacked"]
+    _, page = await visitor.signed_in()
+    await live(page, f"/console/receipts/{receipt}")
+    await put(page, in_sight=False)
+    visitor.relay.call("POST", f"/v1/receipts/{receipt}/acks", {"consumer": "payouts"})
+    async with page.expect_request_finished(lambda request: request.resource_type == "xhr"):
+        await put(page, in_sight=True)
+    await expect(page.locator("p.why")).to_contain_text("It has arrived")
+    await expect(page.locator("#story")).to_have_css("opacity", "1")
+
+
+async def test_the_keyboard_stays_where_it_is_while_the_overview_changes(visitor: Visitor) -> None:
+    _, page = await visitor.signed_in()
+    link = page.get_by_role("link", name="no route", exact=True)  # the alarm above it leads to the same place
+    letters = page.get_by_role("listitem").filter(has=link).locator(".big")
+    await link.focus()
+    before = await letters.inner_text()
+    visitor.relay.send("nobody.wants.this")
+    await expect(letters).not_to_have_text(before)
+    await expect(link).to_be_focused()

@@ -1,0 +1,108 @@
+"""Claims about the live tail in a real browser, on a gateway of two workers."""
+
+from __future__ import annotations
+
+import asyncio
+from urllib.parse import parse_qs, urlsplit
+
+from playwright.async_api import Page, Route, expect
+
+from tests.console.browser.conftest import Visitor
+
+TAIL = "/console/tail"
+
+
+def link(part: str, receipt: str) -> str:
+    """A receipt's link in a part of the table."""
+    return f'{part} a[href="/console/receipts/{receipt}"]'
+
+
+async def opened(visitor: Visitor, path: str = TAIL) -> Page:
+    """The page, once it is live."""
+    _, page = await visitor.signed_in()
+    await page.goto(path)
+    await expect(page.locator("[data-live]")).to_have_text("live")
+    return page
+
+
+async def test_an_event_appears_by_itself_and_says_what_became_of_it(visitor: Visitor) -> None:
+    page = await opened(visitor)
+    receipt = visitor.relay.send("order.paid")
+    shown = page.locator("#arrived tr").filter(has=page.locator(link("", receipt).strip()))
+    await expect(shown).to_have_count(1)
+    await expect(shown.locator(".state")).to_have_text("✓ delivered")
+    await expect(page.locator("#arrived tr").first.locator("a")).to_have_text(receipt)
+
+
+async def test_pausing_by_keyboard_holds_rows_back_until_it_goes_on(visitor: Visitor) -> None:
+    page = await opened(visitor)
+    await page.get_by_role("button", name="Pause").focus()
+    await page.keyboard.press("Enter")
+    await expect(page.get_by_role("button", name="Continue")).to_be_focused()
+    receipt = visitor.relay.send("order.paid")
+    held = page.locator(link("#arriving", receipt))
+    shown = page.locator(link("#arrived", receipt))
+    await expect(held).to_have_count(1)
+    await expect(shown).to_have_count(0)
+    await page.keyboard.press("Enter")
+    await expect(shown).to_have_count(1)
+    await expect(held).to_have_count(0)
+
+
+async def test_a_pause_counts_the_events_that_have_no_row_too(visitor: Visitor) -> None:
+    page = await opened(visitor)
+    await page.get_by_role("button", name="Pause").click()
+    visitor.relay.call("POST", "/v1/events/batch", [{"type": "nobody.wants", "payload": 1}] * 120)
+    await expect(page.locator("[data-count]")).to_have_text("paused, 120 new")
+
+
+async def test_a_page_keeps_two_hundred_rows(visitor: Visitor) -> None:
+    page = await opened(visitor)
+    before = await page.locator("#arrived tr").count()
+    last = ""
+    for _ in range(5):
+        visitor.relay.call(
+            "POST", "/v1/events/batch", [{"type": "nobody.wants", "payload": number} for number in range(60)]
+        )
+        last = visitor.relay.send("nobody.wants.this")
+        await expect(page.locator(link("#arrived", last))).to_have_count(1)
+    assert before <= 50
+    assert await page.locator("#arrived tr").count() == 200
+    await expect(page.get_by_text("more: find them among the events").first).to_be_visible()
+
+
+async def test_a_stream_that_is_refused_once_it_broke_goes_on_where_it_was(visitor: Visitor) -> None:
+    """A proxy cuts it off and then says 502: the browser gives up, and htmx opens another one."""
+    watch, page = await visitor.signed_in()
+    asked: list[str] = []
+
+    async def broken(route: Route) -> None:
+        asked.append(route.request.url)
+        if len(asked) == 1:
+            told = f"retry: 10\n\nevent: passed\nid: {_before(_place(asked[0]))}\ndata: \n\n"
+            await route.fulfill(status=200, content_type="text/event-stream", body=told)
+        elif len(asked) == 2:
+            await route.fulfill(status=502, body="away")
+        else:
+            await route.continue_()
+
+    await page.route("**/console/tail/live*", broken)
+    with watch.expecting("502", r"\[object Event\]"):
+        await page.goto(TAIL)
+        await expect(page.locator("[data-live]")).to_have_text("live", timeout=15_000)
+        async with asyncio.timeout(15):
+            while len(asked) < 3:
+                await page.wait_for_timeout(50)
+    assert _place(asked[2]) == _before(_place(asked[0]))
+
+
+def _before(place: str) -> str:
+    """Another place than the page's own."""
+    partition, _, number = place.partition(":")
+    return f"{partition}:{int(number.partition('.')[0]) - 1}"
+
+
+def _place(url: str) -> str:
+    """The place behind which a stream is asked for."""
+    (place,) = parse_qs(urlsplit(url).query)["after"]
+    return place

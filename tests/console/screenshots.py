@@ -1,0 +1,156 @@
+"""Pictures of the console for README and docs: `make screenshots`, or `python -m tests.console.screenshots`.
+
+Owns which pages are shown, and how large. They are of a real Relay with real deliveries, as every test of the console
+looks at it. Invariant: a picture is small enough to stand in a repository.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+import tempfile
+from collections.abc import Mapping
+from io import BytesIO
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from PIL import Image
+from playwright.async_api import Browser
+
+from relay.store.database import Database
+from tests.console.browser.conftest import sign_in
+from tests.docs.tree import ROOT
+from tests.support.browser import DARK, LIGHT, PHONE, BrowserProgram, find_own, running, watched
+from tests.support.installation import eventually
+from tests.support.scene import SEEN_SECONDS, Scene, scene_of_its_own
+
+FOLDER = ROOT / "docs" / "images"
+MOST_BYTES = 150_000
+DESK: Mapping[str, Any] = {"viewport": {"width": 1280, "height": 760}}
+LOOKS: Mapping[str, Mapping[str, Any]] = {
+    "": {**DESK, **LIGHT},
+    "-dark": {**DESK, **DARK},
+    "-phone": {**PHONE, **LIGHT},
+}
+"""How a page is looked at, by the end of the picture's name."""
+LIVE_SECONDS = 2.5
+TALLEST = 1400
+"""Pixels; what is further down does not make a picture clearer."""
+
+
+class Shot(NamedTuple):
+    """A page, and the name of its picture."""
+
+    name: str
+    path: str
+    looks: tuple[str, ...] = ("",)
+
+
+def shots(scene: Scene) -> list[Shot]:
+    """Every picture."""
+    everywhere = tuple(LOOKS)
+    return [
+        Shot("overview", "/console/", everywhere),
+        Shot("events", "/console/events"),
+        Shot("receipt", f"/console/receipts/{scene.receipts['dead']}", everywhere),
+        Shot("receipt-waiting", f"/console/receipts/{scene.receipts['retried']}"),
+        Shot("endpoints", "/console/endpoints"),
+        Shot("endpoint", f"/console/endpoints/{scene.endpoints['crm']}"),
+        Shot("dead-letters", "/console/dead-letters"),
+        Shot("redrive", "/console/dead-letters/redrive"),
+        Shot("endpoint-new", "/console/endpoints/new"),
+        Shot("tail", "/console/tail"),
+        Shot("settings", "/console/settings"),
+        *(Shot(name, f"/console/settings/{name}") for name in ("keys", "sources", "schemas", "audit")),
+    ]
+
+
+_A_MONTH_BEHIND = """
+create temporary view days as select (now() at time zone 'UTC')::date - ago as day from generate_series(1, 30) ago;
+update tenants set created_at = now() - interval '31 days';
+insert into commit_days select day, 100000, 0.003, 0.018, 0.004, 0.014 from days;
+insert into open_receipt_days
+select tenant, day, array(select n % 48 from generate_series(1, 288) n)
+from days, unnest(array['', 'acct_default']) tenant on conflict do nothing;
+insert into dead_letter_days select 'acct_default', day, consumer, 20, 0, 2
+from days, unnest(array['warehouse', 'accounting']) consumer;
+"""
+"""Made-up days, from which the overview has its normal ranges."""
+
+
+async def settle(scene: Scene) -> None:
+    """Give the Relay a past, and wait until its signals, which lag by some seconds, tell of its events."""
+    assert scene.installation.dsn is not None
+    database = await Database.connect(scene.installation.dsn, name="relay screenshots", size=1, within=SEEN_SECONDS)
+    try:
+        async with database.connection() as connection:
+            await connection.execute(_A_MONTH_BEHIND)
+    finally:
+        await database.close()
+
+    async def is_told() -> bool:
+        signals = scene.call("GET", "/v1/signals")
+        return bool(signals["commit_latency"]["events"] and signals["throughput"]["acked_per_second"])
+
+    await eventually(is_told, SEEN_SECONDS, "the signals")
+
+
+def write_small(png: bytes, path: Path) -> None:
+    """Write the picture with a palette of 256 colours; text has few others."""
+    Image.open(BytesIO(png)).convert("RGB").quantize(method=Image.Quantize.MAXCOVERAGE, kmeans=100).save(
+        path, optimize=True
+    )
+
+
+async def take(scene: Scene, browser: Browser, look: str, folder: Path) -> list[Path]:
+    """Every picture of one look; answers where they are."""
+    taken = []
+    async with watched(browser, scene.gateway.url, **LOOKS[look]) as watch:
+        page = await watch.context.new_page()
+        await sign_in(page, scene.admin)
+        await page.wait_for_url("**/console/?*")
+        for shot in (each for each in shots(scene) if look in each.looks):
+            await page.goto(shot.path)
+            if shot.name == "tail":
+                await asyncio.to_thread(_go_on, scene)
+            await page.wait_for_timeout(LIVE_SECONDS * 1000)
+            height = min(TALLEST, await page.evaluate("document.documentElement.scrollHeight"))
+            width = LOOKS[look]["viewport"]["width"]
+            picture = await page.screenshot(full_page=True, clip={"x": 0, "y": 0, "width": width, "height": height})
+            path = folder / f"console-{shot.name}{look}.png"
+            write_small(picture, path)
+            taken.append(path)
+    return taken
+
+
+def _go_on(scene: Scene) -> None:
+    """Let something happen while the tail is watched."""
+    for kind in ("order.paid", "order.shipped", "payout.made", "order.paid"):
+        scene.send(kind)
+
+
+async def run(scene: Scene, program: BrowserProgram, folder: Path) -> list[Path]:
+    """Take all pictures; answers where they are."""
+    await settle(scene)
+    with tempfile.TemporaryDirectory(prefix="relay-browser-") as home:
+        async with running(program, Path(home)) as browser:
+            return [path for look in LOOKS for path in await take(scene, browser, look, folder)]
+
+
+def main() -> int:
+    """Write the pictures; exit code 1 where one is too large."""
+    program = find_own()
+    if program is None:
+        print("there is no Chromium or Chrome on the PATH")  # noqa: T201 # this is what the command is for
+        return 1
+    FOLDER.mkdir(exist_ok=True)
+    with scene_of_its_own() as scene:
+        taken = asyncio.run(run(scene, program, FOLDER))
+    for path in taken:
+        size = path.stat().st_size
+        print(f"{path.relative_to(ROOT)} {size // 1000} kB")  # noqa: T201 # as above
+    return int(any(path.stat().st_size > MOST_BYTES for path in taken))
+
+
+if __name__ == "__main__":
+    sys.exit(main())

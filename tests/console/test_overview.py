@@ -1,0 +1,261 @@
+"""Claims about the overview: what it says of the signals, and where everything lies on a bar."""
+
+from __future__ import annotations
+
+from copy import deepcopy
+from typing import Any
+
+import pytest
+
+from relay.api.examples import ANSWERS
+from relay.console.overview_view import OPEN_END, overview
+from relay.domain.delivery import DeadReason, DeliveryMove
+from relay.domain.outcome import OutcomeClass
+from relay.web.story.signals import letters, seconds
+from tests.console.world import Browser, ConsoleWorld
+
+SIGNALS: dict[str, Any] = ANSWERS["read_signals"]["200"]["application/json"]
+
+
+def signals(**changes: Any) -> dict[str, Any]:
+    """The documented example, some of it changed."""
+    return {**deepcopy(SIGNALS), **changes}
+
+
+def test_what_pages_is_said_first_and_named() -> None:
+    told = signals()
+    told["dead_letter_inflow"]["verdict"] = told["dead_letter_inflow"]["data"][0]["verdict"] = "page"
+    told["commit_latency"]["verdict"] = "warn"
+    assert said(told) == [
+        ("page", "ledger: 7 dead letters in 15 minutes (exhausted)", "/console/dead-letters?consumer=ledger"),
+        ("warning", "Commit latency: 8.2 ms, of 61\N{NARROW NO-BREAK SPACE}240 events", "#commit"),
+    ]
+
+
+def said(told: dict[str, Any]) -> list[tuple[str, str, str]]:
+    return [(each.state.words, each.words, each.url) for each in overview(told).alarms]
+
+
+def test_that_nobody_is_there_to_deliver_is_said_before_anything_is_late() -> None:
+    told = signals()
+    told["processes"]["dispatchers"] = 0
+    told["depth"] |= {"pending": 1, "in_flight": 0}
+    assert said(told)[0] == (
+        *("page", "No dispatcher has reported lately: nothing is delivered until one runs", "/console/settings"),
+    )
+
+
+@pytest.mark.parametrize(("dispatchers", "pending"), [(1, 1), (0, 0)])
+def test_that_nobody_is_there_is_said_where_something_is_owed_and_it_is_so(dispatchers: int, pending: int) -> None:
+    told = signals()
+    told["processes"]["dispatchers"] = dispatchers
+    told["depth"] |= {"pending": pending, "in_flight": 0}
+    assert all("dispatcher" not in words for _, words, _ in said(told))
+
+
+def test_an_oldest_receipt_that_warns_leads_to_it() -> None:
+    told = signals()
+    told["oldest_open_receipt"] |= {"verdict": "warn", "seconds": 480.0}
+    receipt = told["oldest_open_receipt"]["receipt_id"]
+    assert said(told)[0] == ("warning", "Oldest open receipt: 8 min", f"/console/receipts/{receipt}")
+
+
+def test_an_event_that_no_endpoint_wanted_is_said_without_a_consumer() -> None:
+    told = signals()
+    told["dead_letter_inflow"]["data"][0] |= {
+        "consumer": None, "letters": 1, "reasons": {"no_route": 1}, "verdict": "page"
+    }  # fmt: skip
+    assert said(told) == [("page", "No route: 1 dead letter in 15 minutes", "/console/dead-letters?reason=no_route")]
+
+
+def test_of_many_consumers_that_page_some_are_said_first_and_the_rest_counted() -> None:
+    told = signals()
+    told["dead_letter_inflow"]["data"] *= 50
+    seen = overview(told)
+    assert len(seen.alarms) < 10
+    assert len(seen.alarms) + seen.more_alarms == 50
+
+
+async def test_all_that_is_normal_is_said_in_three_words(browser: Browser) -> None:
+    page = await browser.get("/console/")
+    assert "No signal warns." in page.text
+
+
+@pytest.mark.parametrize(
+    ("number", "words"),
+    [(0.0, "0"), (0.5, "0.5"), (1_234_567.0, "1\N{NARROW NO-BREAK SPACE}234\N{NARROW NO-BREAK SPACE}567")],
+)
+def test_a_number_of_dead_letters_is_written_out(number: float, words: str) -> None:
+    assert letters(number) == words
+
+
+def test_a_number_that_is_not_counted_to_its_end_has_its_thousands_apart() -> None:
+    told = signals()
+    told["depth"] |= {"pending": 10_000, "dead": 10_000}
+    seen = overview(told)
+    assert "10\N{NARROW NO-BREAK SPACE}000 or more" in [each.value for each in seen.facts]
+    assert seen.waiting == "10\N{NARROW NO-BREAK SPACE}000 or more dead letters wait for a person"
+
+
+@pytest.mark.parametrize(
+    ("gate", "words"),
+    [("paused", "a person has paused it"), ("disabled", "its own answer has disabled it")],
+)
+def test_a_closed_lane_names_its_endpoint_and_says_who_closed_it(gate: str, words: str) -> None:
+    told = signals(closed_lanes={gate: {"lanes": 30, "first": [lane(number) for number in range(30)]}})
+    (seen,) = overview(told).gates
+    assert (seen.first[0].name, seen.first[0].url) == ("n-0", "/console/endpoints/ep_0")
+    assert seen.words == words
+    assert len(seen.first) + seen.more == 30
+
+
+@pytest.mark.parametrize(
+    ("consumer", "reason", "marks"),
+    [
+        (None, "no_route", (None, "page 1")),
+        ("a", "refused", ("warn 1", "page 20")),
+        ("a", "exhausted", ("warn 5", "page 20")),
+    ],
+)
+def test_a_bars_marks_are_those_that_its_verdict_is_by(
+    consumer: str | None, reason: str, marks: tuple[str | None, str]
+) -> None:
+    told = signals()
+    told["dead_letter_inflow"]["data"][0] |= {"consumer": consumer, "letters": 1, "reasons": {reason: 1}}
+    (row,) = overview(told).consumers
+    bar = row.card.bar
+    assert (bar.warn and bar.warn.words, bar.page.words) == marks
+    assert ("warns" in bar.said) == (marks[0] is not None)
+
+
+def test_an_endpoint_that_its_own_answer_disabled_is_said_first_and_one_that_a_person_paused_is_not() -> None:
+    told = signals(
+        closed_lanes={"disabled": {"lanes": 1, "first": [lane(1)]}, "paused": {"lanes": 1, "first": [lane(2)]}}
+    )
+    told["dead_letter_inflow"] |= {"data": [], "verdict": "normal"}
+    assert said(told) == [
+        ("warning", "n-1 is disabled by its own answer: what it is owed waits for you", "/console/endpoints/ep_1")
+    ]
+
+
+def lane(number: int) -> dict[str, str]:
+    return {"consumer": f"n-{number}", "endpoint_id": f"ep_{number}"}
+
+
+def test_paces_say_over_which_time_they_are() -> None:
+    notes = {each.name: each.note for each in overview(signals()).facts}
+    assert "minute" in notes["Accepted"]
+    assert "minute" in notes["Acked"]
+
+
+def test_a_bar_shows_value_range_and_marks_on_one_scale() -> None:
+    bar = overview(signals()).commit.bar
+    assert (bar.value_at, bar.normal_at, bar.normal_width) == ("13.7%", "11.5%", "8.2%")
+    assert bar.warn is not None
+    assert (bar.warn.at, bar.page.at) == ("50.0%", "83.3%")
+    assert bar.said == "8.2 ms, normal 6.9 ms to 11.8 ms; warns from 30 ms on, pages from 50 ms on"
+
+
+@pytest.mark.parametrize("age", [OPEN_END + 1, 1e9])
+def test_what_is_beyond_a_bar_is_at_its_end_and_says_so(age: float) -> None:
+    told = signals()
+    told["oldest_open_receipt"]["seconds"] = age
+    bar = overview(told).oldest.bar
+    assert (bar.value_at, bar.is_beyond) == ("100.0%", True)
+
+
+@pytest.mark.parametrize(
+    ("low", "high", "words"),
+    [(0.0, 0.0, "Normal: 0"), (0.0, 1.0, "Normal: up to 1"), (1.0, 4.0, "Normal: 1 to 4")],
+    ids=["nothing", "from nothing", "from something"],
+)
+def test_what_is_normal_is_said_shortly(low: float, high: float, words: str) -> None:
+    told = signals()
+    told["dead_letter_inflow"]["data"][0]["normal"] = {"low": low, "high": high, "days": 30}
+    (row,) = overview(told).consumers
+    assert row.card.normal == f"{words}, by the last 30 days"
+
+
+def test_without_events_and_history_a_bar_has_its_marks_alone() -> None:
+    told = signals()
+    told["commit_latency"] |= {"p99_seconds": None, "normal": None, "verdict": "unknown"}
+    card = overview(told).commit
+    assert (card.bar.value_at, card.bar.normal_at, card.value) == (None, None, "none")
+    assert card.state.words == "no events"
+
+
+def test_a_consumer_leads_to_what_waits_of_it() -> None:
+    told = signals()
+    told["dead_letter_inflow"]["data"][0]["consumer"] = "a&b=<c>"
+    (row,) = overview(told).consumers
+    assert row.url == "/console/dead-letters?consumer=a%26b%3D%3Cc%3E"
+
+
+def test_events_that_no_endpoint_wants_lead_to_their_own_list() -> None:
+    told = signals()
+    told["dead_letter_inflow"]["data"][0] |= {"consumer": None, "reasons": {"no_route": 1}}
+    (row,) = overview(told).consumers
+    assert (row.name, row.url) == ("no route", "/console/dead-letters?reason=no_route")
+
+
+def test_of_a_thousand_consumers_and_breakers_some_are_shown_and_the_rest_counted() -> None:
+    told = signals(open_breakers=[lane(number) for number in range(100)], open_breaker_count=1000)
+    told["dead_letter_inflow"]["data"] *= 100
+    told["dead_letter_inflow"]["more"] = 900
+    seen = overview(told)
+    assert len(seen.consumers) + seen.more_consumers == 1000
+    assert len(seen.breakers) + seen.more_breakers == 1000
+    assert len(seen.consumers) < 20 > len(seen.breakers)
+
+
+def test_a_look_at_another_moment_that_shows_nothing_new_is_equal() -> None:
+    told = signals(at="2030-01-01T00:00:00.000Z")
+    told["oldest_open_receipt"]["seconds"] += 0.01
+    told["commit_latency"]["p99_seconds"] += 1e-6
+    assert overview(told) == overview(signals())
+
+
+@pytest.mark.parametrize(
+    ("value", "words"),
+    [(0.0, "0 s"), (0.03, "30 ms"), (0.0068, "6.8 ms"), (41.7, "42 s"), (300.0, "5 min"), (5400.0, "90 min")],
+)
+def test_a_time_is_shown_in_the_unit_that_fits_it(value: float, words: str) -> None:
+    assert seconds(value) == words
+
+
+async def test_the_page_shows_the_tenants_signals(world: ConsoleWorld, browser: Browser) -> None:
+    await world.relay.create(name="ledger")
+    await world.relay.post_event()
+    await world.relay.attempt(
+        DeliveryMove.BURY, OutcomeClass.PERMANENT, reason="400", dead_reason=DeadReason.PERMANENT_FAILURE
+    )
+    await world.relay.post_event()
+    page = await browser.get("/console/")
+    assert page.status == 200
+    assert "1 dead letter waits for a person" in page.text
+    assert 'href="/console/dead-letters?consumer=ledger"' in page.markup
+    assert "permanent_failure" in page.text
+    assert "Why has it not arrived?" in page.text
+
+
+async def test_what_a_consumer_is_called_stays_text(world: ConsoleWorld, browser: Browser) -> None:
+    await world.relay.create(name="<b>x</b>")
+    await world.relay.post_event()
+    await world.relay.attempt(
+        DeliveryMove.BURY, OutcomeClass.PERMANENT, reason="400", dead_reason=DeadReason.PERMANENT_FAILURE
+    )
+    page = await browser.get("/console/")
+    assert "<b>x</b>" not in page.markup
+    assert "&lt;b&gt;x&lt;/b&gt;" in page.markup
+
+
+async def test_a_closed_lane_and_an_open_breaker_are_links_to_their_endpoints(
+    world: ConsoleWorld, browser: Browser
+) -> None:
+    endpoint = (await world.relay.create(name="ledger"))["id"]
+    await world.relay.post_event()
+    await world.relay.sql("update endpoints set status = 'paused'")
+    await world.relay.sql("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'")
+    page = await browser.get("/console/")
+    assert page.markup.count(f'href="/console/endpoints/{endpoint}">ledger</a>') == 2
+    assert "a person has paused it" in page.text

@@ -1,0 +1,577 @@
+"""Claims about the page of one receipt: what it says of every kind of receipt, and what it lets a person do."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import re
+from collections.abc import AsyncIterator
+from html import unescape
+from typing import Any
+from urllib.parse import quote
+
+import httpx
+import pytest
+
+from relay.console import payloads, receipts
+from relay.console.calls import Api, ApiRefused
+from relay.console.feeds import _Feed
+from relay.console.receipt_look import Selection, Watch
+from relay.domain.delivery import DeadReason, DeliveryMove
+from relay.domain.outcome import OutcomeClass
+from relay.web.credentials import ANONYMOUS
+from tests.api.world import World
+from tests.console.test_dead_letters import kill
+from tests.console.world import Browser, ConsoleWorld, Page
+from tests.support.asgi import call, served
+from tests.support.world import real_ambient
+
+HOSTILE = "<script>alert(1)</script>"
+SVG = re.compile(r'<svg viewBox="0 0 1000.*?</svg>', re.DOTALL)
+WHY = re.compile(r'<p class="why[^>]*>(.*?)</p>', re.DOTALL)
+
+
+def path(accepted: Any) -> str:
+    return f"/console/receipts/{accepted['receipt_id']}"
+
+
+def why(page: Page) -> str:
+    """The sentence that answers why it has not arrived."""
+    assert page.status == 200, page.text
+    found = WHY.search(page.markup)
+    assert found, page.markup
+    return unescape(found[1])
+
+
+def picture(page: Page) -> str:
+    found = SVG.search(page.markup)
+    assert found, page.markup
+    return found[0]
+
+
+async def sent(world: World, **endpoint: Any) -> Any:
+    """An event that is owed to one consumer."""
+    await world.create(name="ledger", **endpoint)
+    return await world.post_event("invoice.paid")
+
+
+async def buried(world: World) -> Any:
+    """One that is a dead letter."""
+    accepted = await sent(world)
+    await world.attempt(
+        DeliveryMove.BURY,
+        OutcomeClass.PERMANENT,
+        status_code=400,
+        reason="the answer was 400",
+        dead_reason=DeadReason.PERMANENT_FAILURE,
+    )
+    return accepted
+
+
+async def retried(world: World) -> Any:
+    """One that waits for its next attempt."""
+    accepted = await sent(world)
+    await world.attempt(
+        DeliveryMove.RETRY,
+        OutcomeClass.RETRYABLE,
+        status_code=503,
+        reason="the answer was 503",
+        delay_seconds=600.0,
+    )
+    return accepted
+
+
+async def test_what_has_arrived_is_said_to_have(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await sent(world.relay)
+    await world.relay.attempt(DeliveryMove.ACK, OutcomeClass.SUCCESS)
+    page = await browser.get(path(accepted))
+    assert why(page).startswith("It has arrived: its consumer has acked it")
+    assert 'class="sign acked"' in picture(page)
+    assert "sse-connect" not in page.markup  # nothing of it can change
+
+
+async def test_what_waits_for_a_retry_says_when_the_next_attempt_is(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await retried(world.relay)
+    page = await browser.get(path(accepted))
+    (owed,) = (await world.relay.get(f"/v1/receipts/{accepted['receipt_id']}")).json()["deliveries"]
+    assert why(page).startswith('It has not arrived at ledger: attempt 1 failed with "the answer was 503"')
+    assert f"the next attempt is at {owed['next_attempt_at'][:19].replace('T', ' ')} UTC" in why(page)
+    assert 'class="sign failed"' in picture(page)
+    assert 'class="sign next"' in picture(page)
+    assert live_url(page).startswith(f"{path(accepted)}/live?since=")
+
+
+@pytest.mark.parametrize(
+    ("closing", "gate"),
+    [
+        ("held_until = now() + interval '1 hour', held_reason = 'retry_after'", "retry_after"),
+        ("breaker = 'open', cooldown_until = now() + interval '1 hour'", "breaker"),
+    ],
+)
+async def test_what_stands_before_a_gate_names_it(
+    world: ConsoleWorld, browser: Browser, closing: str, gate: str
+) -> None:
+    accepted = await sent(world.relay)
+    await world.relay.sql(f"update endpoint_state set {closing}")  # noqa: S608 - the test's own words
+    page = await browser.get(path(accepted))
+    assert f"{gate} holds it" in why(page)
+    assert 'class="stretch gate"' in picture(page)
+
+
+async def test_what_is_paused_says_who_can_resume_it(world: ConsoleWorld, browser: Browser) -> None:
+    endpoint = await world.relay.create(name="ledger")
+    accepted = await world.relay.post_event("invoice.paid")
+    await world.relay.send("POST", f"/v1/endpoints/{endpoint['id']}/pause")
+    page = await browser.get(path(accepted))
+    assert "its endpoint is paused, with no next attempt until “Resume” on the page of the endpoint ledger" in why(page)
+    assert f'href="/console/endpoints/{endpoint["id"]}"' in page.markup
+    assert 'class="why stopped"' in page.markup
+
+
+async def test_a_dead_letter_names_the_button_that_sends_it_again(world: ConsoleWorld, browser: Browser) -> None:
+    page = await browser.get(path(await buried(world.relay)))
+    assert 'it is a dead letter at B3 (permanent_failure) after attempt 1 failed with "the answer was 400"' in why(page)
+    assert "until “Re-drive to ledger”" in why(page)
+    assert ">Re-drive to ledger</a>" in page.markup
+    assert 'class="station stopped"' in picture(page)
+    assert 'class="sign dead"' in picture(page)
+
+
+async def test_what_nobody_wanted_stops_at_the_third_boundary(world: ConsoleWorld, browser: Browser) -> None:
+    page = await browser.get(path(await world.relay.post_event("nobody.wants")))
+    assert why(page).startswith("It has not arrived because no endpoint subscribed to nobody.wants")
+    assert 'class="station stopped"' in picture(page)
+    assert "no_route" in picture(page)
+
+
+async def test_an_ack_that_is_awaited_can_be_given_by_hand(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await sent(world.relay, ack="explicit")
+    await world.relay.attempt(DeliveryMove.RECEIVE, OutcomeClass.SUCCESS)
+    page = await browser.get(path(accepted))
+    assert "its receiver took it and has not acked it yet" in why(page)
+    assert f'href="{path(accepted)}/ack?consumer=ledger"' in page.markup
+    asked = await browser.get(f"{path(accepted)}/ack?consumer=ledger")
+    assert "as if its endpoint had said so itself" in asked.text
+    done = await browser.post(f"{path(accepted)}/ack", {"consumer": "ledger"})
+    assert (done.status, done.location) == (303, f"{path(accepted)}?said=acked")
+    assert why(await browser.get(path(accepted))).startswith("It has arrived")
+
+
+async def test_an_ack_that_came_while_it_was_sent_is_told_once(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await sent(world.relay, ack="explicit")
+    await world.relay.claim()
+    await world.relay.send("POST", f"/v1/receipts/{accepted['receipt_id']}/acks", {"consumer": "ledger"})
+    page = await browser.get(path(accepted))
+    assert why(page).startswith("It has arrived")
+    assert picture(page).count('class="sign acked"') == 1
+
+
+async def test_a_redrive_says_first_what_it_will_do_and_then_does_it(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await buried(world.relay)
+    asked = await browser.get(f"{path(accepted)}/redrive?consumer=ledger")
+    assert "dead letter: permanent_failure; generation 1, due at once" in asked.text
+    assert "under the same receipt and delivery ids" in asked.text
+    done = await browser.post(f"{path(accepted)}/redrive", {"consumer": "ledger", "once": "a"})
+    assert (done.status, done.location) == (303, f"{path(accepted)}?said=redriven")
+    await world.relay.attempt(DeliveryMove.ACK, OutcomeClass.SUCCESS)
+    page = await browser.get(path(accepted))
+    assert why(page).startswith("It has arrived after a re-drive")
+    assert "re-driven, from the journal" in picture(page)
+    assert 'class="sign redriven"' in picture(page)
+
+
+async def test_a_form_that_is_sent_twice_redrives_once(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await buried(world.relay)
+    await browser.get(f"{path(accepted)}/redrive")
+    for _ in range(2):
+        await browser.post(f"{path(accepted)}/redrive", {"once": "the-same"})
+    (owed,) = (await world.relay.get(f"/v1/receipts/{accepted['receipt_id']}")).json()["deliveries"]
+    assert owed["generation"] == 1
+
+
+async def test_a_redrive_to_one_leaves_the_others_alone(world: ConsoleWorld, browser: Browser) -> None:
+    await world.relay.create(name="crm")
+    accepted = await buried_beside(world.relay)
+    page = await browser.get(f"{path(accepted)}/redrive?consumer=ledger")
+    done, _, left = page.text.partition("What is left alone")
+    assert "ledger" in done.partition("What is done")[2]
+    assert "crm : not meant" in left
+
+
+async def buried_beside(world: World) -> Any:
+    """A dead letter of one consumer, while another one still waits."""
+    await world.create(name="ledger")
+    accepted = await world.post_event("invoice.paid")
+    await world.sql(
+        "update deliveries d set status = 'dead', dead_reason = 'exhausted', dead_at = now(), attempts = 1"
+        " from endpoints e where e.id = d.endpoint_id and e.name = 'ledger'"
+    )
+    return accepted
+
+
+def until(page: Page) -> str:
+    found = re.search(r'name="until" value="([^"]+)"', page.markup)
+    assert found, page.markup
+    return found[1]
+
+
+async def test_what_died_after_the_page_was_made_is_not_given_up(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await buried(world.relay)
+    asked = await browser.get(f"{path(accepted)}/discard")
+    await world.relay.sql("update deliveries set dead_at = now() + interval '1 second'")
+    done = await browser.post(f"{path(accepted)}/discard", {"once": "a", "until": until(asked)})
+    assert done.location == f"{path(accepted)}?said=nothing_discarded"
+
+
+async def test_a_discard_says_first_what_it_will_do_and_then_does_it(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await buried(world.relay)
+    asked = await browser.get(f"{path(accepted)}/discard?consumer=ledger")
+    assert "ledger : dead letter: permanent_failure" in asked.text
+    assert "it is not sent any more" in asked.text
+    done = await browser.post(f"{path(accepted)}/discard", {"consumer": "ledger", "once": "a", "until": until(asked)})
+    assert (done.status, done.location) == (303, f"{path(accepted)}?said=discarded")
+    assert "1 of 1 given up" in why(await browser.get(path(accepted)))
+
+
+async def test_what_nobody_wanted_is_given_up_as_a_whole(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await world.relay.post_event("nobody.wants")
+    asked = await browser.get(f"{path(accepted)}/discard")
+    assert "The event, which no endpoint wanted, is given up" in asked.text
+    done = await browser.post(f"{path(accepted)}/discard", {"once": "a", "until": until(asked)})
+    assert done.location == f"{path(accepted)}?said=discarded"
+    assert "1 of 1 given up" in why(await browser.get(path(accepted)))
+
+
+async def test_what_was_given_up_is_not_said_to_have_arrived(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await buried(world.relay)
+    await world.relay.send("POST", "/v1/dead-letters/discard", {"consumer": "ledger"})
+    page = await browser.get(path(accepted))
+    assert why(page) == "It has not arrived everywhere, and nothing more is sent: 1 of 1 given up."
+    assert "closed_incomplete" in picture(page)
+    assert ">Re-drive to ledger</a>" in page.markup  # what was given up can come back
+
+
+async def test_what_was_pruned_while_open_is_said_to_be_over(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await sent(world.relay)
+    await world.relay.sql("update receipts set outcome = 'expired', closed_at = now()")
+    await world.relay.sql("delete from deliveries")
+    page = await browser.get(path(accepted))
+    assert why(page) == "Nothing more is sent: its receipt is closed (expired)."
+
+
+@pytest.mark.parametrize("receipt", ["rcp_" + "0" * 32, "nonsense", HOSTILE, "rcp_%00"])
+@pytest.mark.parametrize("rest", ["", "/live", "/payload", "/redrive", "/discard", "/ack"])
+async def test_an_unknown_receipt_is_a_page_that_says_so(browser: Browser, receipt: str, rest: str) -> None:
+    page = await browser.get(f"/console/receipts/{receipt}{rest}")
+    assert page.status == 404
+    assert HOSTILE not in page.markup
+
+
+async def test_a_receipt_of_another_tenant_is_unknown(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await sent(world.relay)
+    await world.relay.sql("update receipts set tenant = 'acct_other'")
+    assert (await browser.get(path(accepted))).status == 404
+
+
+async def test_the_envelope_says_who_set_each_field(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await sent(world.relay)
+    page = await browser.get(path(accepted))
+    shown = (await world.relay.get(f"/v1/receipts/{accepted['receipt_id']}")).json()
+    for name in ("receipt_id", "event_id", "type", "tenant", "source", "received_at", "journal_pos", "payload_sha256"):
+        assert re.search(rf">{name}</th><td class=\"mono\">{re.escape(shown[name])}</td>", page.markup), name
+    assert "its commit is the proof" in page.text
+
+
+async def post(world: World, body: bytes, content_type: str = "application/json") -> Any:
+    headers = [("content-type", content_type), ("relay-event-type", "invoice.paid"), *world.shown]
+    reply = await call(world.app, "POST", "/v1/events", headers=headers, body=body)
+    assert reply.status == 202, reply
+    return reply.json()
+
+
+async def test_a_payload_is_pretty_without_a_changed_token(world: ConsoleWorld, browser: Browser) -> None:
+    page = await browser.get(path(await post(world.relay, b'{"b":1.00,"a":90071992547409931,"b":[]}')))
+    assert "{\n  &#34;b&#34;: 1.00,\n  &#34;a&#34;: 90071992547409931,\n  &#34;b&#34;: []\n}" in page.markup
+
+
+async def test_a_lone_surrogate_in_a_payload_is_shown_as_it_came(world: ConsoleWorld, browser: Browser) -> None:
+    """C70: an escaped lone surrogate breaks no page."""
+    body = b'{"type":"t","s":"x\\ud83d","\\ud800":1}'
+    page = await browser.get(path(await post(world.relay, body)))
+    assert "x\\ud83d" in page.text
+    assert (await browser.get(f"{path(await post(world.relay, body))}/payload")).reply.body == body
+
+
+@pytest.mark.parametrize("body", [b"\xed\xa0\x80", b"\x00\x01\xff", b"\x89PNG\r\n\x1a\n"])
+async def test_bytes_that_are_no_text_are_shown_as_hex(world: ConsoleWorld, browser: Browser, body: bytes) -> None:
+    page = await browser.get(path(await post(world.relay, body, "application/octet-stream")))
+    assert body.hex(" ") in page.text
+    assert "Pretty" not in page.text
+
+
+async def test_a_long_payload_is_shown_in_part(
+    world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(payloads, "MOST_SHOWN", 1000)
+    body = json.dumps({"x": "y" * 9000}).encode()
+    page = await browser.get(path(await post(world.relay, body)))
+    assert "y" * 993 in page.markup
+    assert "y" * 994 not in page.markup
+    assert "of which the first 1 000 are shown" in page.text
+    assert (await browser.get(f"{path(await post(world.relay, body))}/payload")).reply.body == body
+
+
+async def test_a_download_is_a_file_of_text(world: ConsoleWorld, browser: Browser) -> None:
+    """C172: nothing that a sender wrote is served as a page."""
+    accepted = await post(world.relay, HOSTILE.encode(), "text/html")
+    reply = (await browser.get(f"{path(accepted)}/payload")).reply
+    assert reply.body == HOSTILE.encode()
+    assert reply.headers["content-type"].startswith("text/plain")
+    assert reply.headers["x-content-type-options"] == "nosniff"
+    assert reply.headers["content-disposition"].startswith("attachment;")
+
+
+async def test_what_a_receiver_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
+    """C172: an answer's reason and body, a consumer's name and a payload are no markup."""
+    await world.relay.create(name=f"led{HOSTILE}")
+    accepted = await post(world.relay, json.dumps({"x": HOSTILE}).encode())
+    await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, reason=HOSTILE)
+    await world.relay.sql("update delivery_attempts set snippet = $1, error_class = $1, display_url = $1", HOSTILE)
+    page = await browser.get(path(accepted))
+    assert page.status == 200
+    assert "alert(1)" in page.text
+    assert HOSTILE not in page.markup
+
+
+async def test_whoever_only_looks_is_offered_nothing_to_do(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await buried(world.relay)
+    made = (await world.relay.send("POST", "/v1/keys", {"name": "boss", "scopes": ["admin"]})).json()
+    world.relay.shown.append(("authorization", f"Bearer {made['secret']}"))
+    looks = (await world.relay.send("POST", "/v1/keys", {"name": "looks-on", "scopes": ["read"]})).json()
+    await browser.sign_in(looks["secret"])
+    assert "/redrive" not in (await browser.get(path(accepted))).markup
+    for action in ("redrive", "discard", "ack"):
+        assert (await browser.get(f"{path(accepted)}/{action}")).status == 403
+        assert (await browser.post(f"{path(accepted)}/{action}", {"consumer": "ledger"})).status == 403
+
+
+async def test_of_many_consumers_some_have_lanes_and_all_can_be_found(world: ConsoleWorld, browser: Browser) -> None:
+    for number in range(60):
+        await world.relay.create(name=f"consumer-{number:02}")
+    accepted = await world.relay.post_event("invoice.paid")
+    page = await browser.get(path(accepted))
+    assert picture(page).count('class="lane"') == 12
+    assert "48 more consumers have no lane here" in page.text
+    assert "More consumers" in page.text
+    names = set(re.findall(r"consumer=(consumer-\d\d)", page.markup))
+    names |= set(re.findall(r"consumer=(consumer-\d\d)", (await browser.get(f"{path(accepted)}?start=50")).markup))
+    assert len(names) == 60
+    alone = await browser.get(f"{path(accepted)}?consumer=consumer-59")
+    assert picture(alone).count('class="lane"') == 1
+    assert "consumer-59" in picture(alone)
+
+
+@pytest.mark.parametrize("asked", ["?show=dead", "?show=", "?start=999999", "?consumer=ledger", "?consumer="])
+async def test_what_a_receipt_can_be_asked_for_is_a_page(world: ConsoleWorld, browser: Browser, asked: str) -> None:
+    assert (await browser.get(f"{path(await sent(world.relay))}{asked}")).status == 200
+
+
+@pytest.mark.parametrize(
+    ("asked", "said"),
+    [
+        ("?show=zzz", "show: one of dead, missing, acked"),
+        ("?start=-1", "start: a number"),
+        ("?start=99999999999", "start: a number"),
+        ("?start=٣", "start: a number"),
+        ("?consumer=zzz", "consumer: this event is not for 'zzz'; it is for ledger"),
+        ("?consumer=ledge", "consumer: this event is not for 'ledge'"),
+    ],
+)
+@pytest.mark.parametrize("rest", ["", "/live"])
+async def test_what_it_cannot_be_asked_for_is_named(
+    world: ConsoleWorld, browser: Browser, rest: str, asked: str, said: str
+) -> None:
+    page = await browser.get(f"{path(await sent(world.relay))}{rest}{quote(asked, safe='?=')}")
+    assert page.status == 400
+    assert said in page.text
+
+
+@pytest.mark.parametrize("action", ["redrive", "discard", "ack"])
+async def test_nothing_is_offered_for_a_consumer_that_the_event_is_not_for(
+    world: ConsoleWorld, browser: Browser, action: str
+) -> None:
+    accepted = await sent(world.relay)
+    await world.relay.create(name="mailer")
+    page = await browser.get(f"{path(accepted)}/{action}?consumer=mailer")
+    assert page.status == 400
+    assert "this event is not for 'mailer'; it is for ledger" in page.text
+
+
+async def test_an_ack_that_names_no_consumer_is_for_none(world: ConsoleWorld, browser: Browser) -> None:
+    page = await browser.get(f"{path(await sent(world.relay))}/ack")
+    assert page.status == 200
+    assert "None" not in page.text
+    assert ">Ack</button>" not in page.markup
+
+
+@pytest.mark.parametrize("receipt", ["rcp_" + "0" * 32, "some"])
+@pytest.mark.parametrize("action", ["redrive", "discard", "ack"])
+async def test_nothing_is_done_to_a_receipt_that_is_not_there(
+    world: ConsoleWorld, browser: Browser, action: str, receipt: str
+) -> None:
+    await browser.get(f"{path(await buried(world.relay))}/discard")
+    page = await browser.post(
+        f"/console/receipts/{receipt}/{action}", {"consumer": "ledger", "until": "2030-01-01T00:00:00Z"}
+    )
+    assert page.status == 404
+
+
+@pytest.mark.parametrize("action", ["redrive", "discard"])
+async def test_nothing_is_done_to_a_receipt_of_another_tenant(
+    world: ConsoleWorld, browser: Browser, action: str
+) -> None:
+    accepted = await buried(world.relay)
+    await browser.get(f"{path(accepted)}/discard")
+    await world.relay.sql("update receipts set tenant = 'acct_other'")
+    await world.relay.sql("update deliveries set tenant = 'acct_other'")
+    page = await browser.post(f"{path(accepted)}/{action}", {"consumer": "ledger", "until": "2030-01-01T00:00:00Z"})
+    assert page.status == 404
+
+
+async def test_a_page_that_is_watched_follows_until_the_receipt_closes(
+    world: ConsoleWorld, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(receipts, "LOOK_EVERY_SECONDS", 0.01)
+    accepted = await sent(world.relay)
+    async with (
+        served(world.app) as (host, port),
+        httpx.AsyncClient(base_url=f"http://{host}:{port}", trust_env=False, timeout=30) as client,
+        client.stream("GET", f"{path(accepted)}/live") as stream,
+    ):
+        events = follow(stream)
+        await told(events, "It has not arrived at ledger: it is due")
+        await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, delay_seconds=0.0)
+        await told(events, "failed, to be sent again")
+        await world.relay.attempt(DeliveryMove.ACK, OutcomeClass.SUCCESS)
+        await told(events, "It has arrived: its consumer has acked it")
+        await told(events, "event: over")
+
+
+def live_url(page: Page) -> str:
+    found = re.search(r'sse-connect="([^"]+)"', page.markup)
+    assert found, page.markup
+    return unescape(found[1])
+
+
+async def test_whoever_joins_others_is_not_set_back_to_what_they_saw_last(
+    world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    looks_again = asyncio.Event()
+
+    class Slow(Watch):
+        looks = 0
+
+        async def __call__(self) -> Any:
+            if self.looks:
+                await looks_again.wait()
+            self.looks += 1
+            return await super().__call__()
+
+    joins: asyncio.Queue[None] = asyncio.Queue()
+    join = _Feed.join
+
+    def told_of(feed: _Feed, **how: bool) -> Any:
+        joins.put_nowait(None)
+        return join(feed, **how)
+
+    monkeypatch.setattr(_Feed, "join", told_of)
+    monkeypatch.setattr(receipts, "Watch", Slow)
+    monkeypatch.setattr(receipts, "LOOK_EVERY_SECONDS", 0.01)
+    accepted = await sent(world.relay)
+    async with (
+        served(world.app) as (host, port),
+        httpx.AsyncClient(base_url=f"http://{host}:{port}", trust_env=False, timeout=30) as client,
+        client.stream("GET", live_url(await browser.get(path(accepted)))) as others,
+    ):
+        events = follow(others)  # as long as somebody holds on to it, the stream is open
+        await told(events, "It has not arrived at ledger: it is due")
+        await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, delay_seconds=600.0)
+        async with client.stream("GET", live_url(await browser.get(path(accepted)))) as joined:
+            await joins.get()
+            await joins.get()
+            looks_again.set()
+            assert "it is due" not in await anext(follow(joined))
+
+
+async def told(events: AsyncIterator[str], words: str) -> None:
+    """Return once an event says so."""
+    async for event in events:
+        if words in event:
+            return
+    raise AssertionError(words)
+
+
+async def follow(stream: httpx.Response) -> AsyncIterator[str]:
+    """The events of a stream."""
+    event = ""
+    async for line in stream.aiter_lines():
+        event += line + "\n"
+        if not line:
+            if event.startswith("event:"):
+                yield event
+            event = ""
+
+
+async def test_a_receipt_of_which_nothing_changes_is_told_once_and_looked_at_ever_less_often(
+    world: ConsoleWorld, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    accepted = await sent(world.relay)
+    api = Api(world.relay.api, ANONYMOUS)
+    asked = []
+    get = Api.get
+
+    async def counted(of: Api, address: str, *rest: Any) -> Any:
+        asked.append(address)
+        return await get(of, address, *rest)
+
+    monkeypatch.setattr(Api, "get", counted)
+    watch = Watch(api, accepted["receipt_id"], Selection(), real_ambient().now)
+    seen = [await watch() for _ in range(100)]
+    assert seen[0] is not None
+    assert seen[1:] == [None] * 99
+    assert len(asked) < 40
+
+
+async def test_no_look_at_a_receipt_passes_for_answered_while_the_database_is_away(
+    world: ConsoleWorld, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    accepted = await sent(world.relay)
+
+    async def away(*_: Any) -> Any:
+        raise ApiRefused(503, {"code": "database_unavailable", "title": "Database unavailable"})
+
+    monkeypatch.setattr(Api, "get", away)
+    watch = Watch(Api(world.relay.api, ANONYMOUS), accepted["receipt_id"], Selection(), real_ambient().now)
+    for _ in range(100):
+        with pytest.raises(ApiRefused):
+            await watch()
+
+
+async def test_what_died_before_its_endpoint_was_removed_is_not_offered_a_redrive(
+    world: ConsoleWorld, browser: Browser
+) -> None:
+    accepted = await sent(world.relay)
+    await kill(world)
+    await world.relay.sql("update endpoints set removed_at = now()")
+    page = await browser.get(path(accepted))
+    assert "its endpoint was removed, so it cannot be sent again" in why(page)
+    assert "/redrive" not in page.markup
+
+
+@pytest.mark.parametrize("state", ["paused", "disabled"])
+async def test_a_redrive_says_first_that_it_will_be_held(world: ConsoleWorld, browser: Browser, state: str) -> None:
+    accepted = await sent(world.relay)
+    await kill(world)
+    await world.relay.sql("update endpoints set status = $1::text::endpoint_status", state)
+    page = await browser.get(f"{path(accepted)}/redrive")
+    assert f"held until its endpoint, which is {state}, is resumed" in page.text

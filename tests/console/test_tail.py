@@ -1,0 +1,354 @@
+"""Claims about the live tail: its page, what is sent to whoever watches, and going on after a cut."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections.abc import AsyncIterator, Collection
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from html import unescape
+from typing import NamedTuple
+from uuid import UUID
+
+import pytest
+from starlette.types import Message
+
+from relay.console import following
+from relay.console import tail as tail_module
+from relay.console.bookmarks import ON_PAGE, Bookmark
+from relay.domain.delivery import DeadReason, DeliveryMove
+from relay.domain.outcome import OutcomeClass
+from relay.store.tail import Became, Tail
+from tests.console.test_events import HOSTILE, listed
+from tests.console.world import HOST, Browser, ConsoleWorld, Page
+from tests.store.world import TENANT
+from tests.support.world import real_ambient
+
+PATH = "/console/tail"
+
+_LIVE = re.compile(r'sse-connect="([^"]*)"')
+_RECEIPT = re.compile(r'href="/console/receipts/(rcp_[0-9a-f]{32})"')
+
+
+class Told(NamedTuple):
+    """One server-sent event."""
+
+    name: str
+    id: str
+    data: str
+
+    @property
+    def receipts(self) -> list[str]:
+        """The events that it tells of, in its order."""
+        return _RECEIPT.findall(self.data)
+
+
+class Stream:
+    """A stream as a browser hears it."""
+
+    def __init__(self) -> None:
+        self.messages: asyncio.Queue[Message] = asyncio.Queue()
+        self._heard: list[Told] = []
+
+    async def next(self, name: str = "rows") -> Told:
+        """The next event of that name; the others before it are passed over."""
+        async with asyncio.timeout(20):
+            while True:
+                while self._heard:
+                    told = self._heard.pop(0)
+                    if told.name == name:
+                        return told
+                message = await self.messages.get()
+                self._heard += _told(message.get("body", b"").decode())
+
+
+def _told(text: str) -> list[Told]:
+    found = []
+    for block in text.split("\n\n"):
+        fields = [line.partition(": ")[::2] for line in block.split("\n") if line.partition(": ")[1]]
+        of = dict(fields)
+        if "event" in of:
+            data = "\n".join(value for name, value in fields if name == "data")
+            found.append(Told(of["event"], of.get("id", ""), data))
+    return found
+
+
+@asynccontextmanager
+async def watching(
+    world: ConsoleWorld, url: str, *, last: str | None = None, cookie: str = ""
+) -> AsyncIterator[Stream]:
+    """The stream of that url, for as long as the block lasts."""
+    stream = Stream()
+    headers = [("host", HOST), ("accept", "text/event-stream"), *([("last-event-id", last)] if last else ())]
+    path, _, query = url.partition("?")
+    scope = {
+        "type": "http",
+        "http_version": "1.1",
+        "method": "GET",
+        "scheme": "http",
+        "path": path,
+        "raw_path": path.encode(),
+        "query_string": query.encode(),
+        "root_path": "",
+        "headers": [(name.encode(), value.encode()) for name, value in [*headers, ("cookie", cookie)]],
+        "client": ("127.0.0.1", 50_000),
+        "server": ("127.0.0.1", 8080),
+    }
+    left = asyncio.Event()
+
+    async def receive() -> Message:
+        await left.wait()
+        return {"type": "http.disconnect"}
+
+    async def serve() -> None:
+        await world.app(scope, receive, stream.messages.put)
+
+    serving = asyncio.create_task(serve())
+    try:
+        start = await asyncio.wait_for(stream.messages.get(), 20)
+        assert start["status"] == 200, start
+        yield stream
+    finally:
+        left.set()
+        serving.cancel()
+        await asyncio.gather(serving, return_exceptions=True)
+
+
+@pytest.fixture(autouse=True)
+def often(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(tail_module, "EVERY_SECONDS", 0.02)
+    monkeypatch.setattr(following, "LONGEST_REST_SECONDS", 0.0)
+
+
+def live_url(page: Page) -> str:
+    found = _LIVE.search(page.markup)
+    assert found, page.markup
+    return unescape(found[1])
+
+
+async def test_the_page_shows_the_last_events_without_script(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = [each["receipt_id"] for each in await world.relay.post_batch(60)]
+    page = await browser.get(PATH)
+    assert listed(page) == accepted[:-51:-1]
+    assert 'href="/console/tail">Refresh' in page.markup
+
+
+async def test_what_comes_in_is_told_to_the_page_that_is_open(world: ConsoleWorld, browser: Browser) -> None:
+    before = await world.relay.post_event()
+    page = await browser.get(PATH)
+    after = await world.relay.post_event("order.made")
+    async with watching(world, live_url(page)) as stream:
+        told = await stream.next()
+        assert told.receipts == [after["receipt_id"]]
+        assert str(Bookmark.parse(told.id).place) == after["journal_pos"]
+        again = await world.relay.post_event()
+        assert (await stream.next()).receipts == [again["receipt_id"]]
+    assert before["receipt_id"] in page.markup
+
+
+async def test_whoever_is_cut_off_goes_on_in_another_process(
+    world: ConsoleWorld, browser: Browser, database_dsn: str
+) -> None:
+    url = live_url(await browser.get(PATH))
+    first = await world.relay.post_event()
+    async with watching(world, url) as stream:
+        last = (await stream.next()).id
+    missed = [each["receipt_id"] for each in await world.relay.post_batch(3)]
+    async with ConsoleWorld.over(database_dsn) as other, watching(other, url, last=last) as stream:
+        told = await stream.next()
+    assert told.receipts == missed[::-1]
+    assert first["receipt_id"] not in told.receipts
+
+
+async def test_whoever_was_away_too_long_is_told_how_much_was_left_out(world: ConsoleWorld, browser: Browser) -> None:
+    url = live_url(await browser.get(PATH))
+    await world.relay.post_batch(100)
+    newest = [each["receipt_id"] for each in await world.relay.post_batch(100)]
+    async with watching(world, url) as stream:
+        told = await stream.next()
+    assert told.receipts == newest[:-51:-1]
+    assert "and 150 more" in told.data
+
+
+async def test_of_many_at_once_some_are_shown_and_the_rest_is_counted(
+    world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(following, "TOLD_AT_ONCE", 2)
+    url = live_url(await browser.get(PATH))
+    async with watching(world, url) as stream:
+        await world.relay.post_event()
+        await stream.next()
+        newest = [each["receipt_id"] for each in await world.relay.post_batch(9)]
+        told = await stream.next()
+    assert told.receipts == newest[:-3:-1]
+    assert "and 7 more" in told.data
+
+
+async def test_what_becomes_of_an_event_is_brought_up_to_date(world: ConsoleWorld, browser: Browser) -> None:
+    await world.relay.create(name="ledger")
+    await world.relay.create(name="crm")
+    shown = await world.relay.post_event()
+    page = await browser.get(PATH)
+    assert "acked 0 of 2" in page.text
+    async with watching(world, live_url(page)) as stream:
+        assert "pending" in (await stream.next("became")).data
+        key = re.search(r'id="(became-\d+)"', page.markup)
+        assert key
+        await world.relay.send("POST", f"/v1/receipts/{shown['receipt_id']}/acks", {"consumer": "crm"})
+        told = await stream.next("became")
+        assert f'id="{key[1]}"' in told.data
+        assert "acked 1 of 2" in told.data
+    assert shown["receipt_id"] in page.markup
+
+
+async def test_a_dead_letter_and_a_retry_are_said_with_their_reason(world: ConsoleWorld, browser: Browser) -> None:
+    await world.relay.create(name="ledger")
+    await world.relay.post_event()
+    await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, delay_seconds=600.0)
+    await world.relay.post_event()
+    await world.relay.attempt(
+        DeliveryMove.BURY, OutcomeClass.PERMANENT, status_code=404, dead_reason=DeadReason.PERMANENT_FAILURE
+    )
+    text = (await browser.get(PATH)).text
+    for words in ("… retrying", "next attempt", "1 dead letter", "ledger: "):
+        assert words in text
+
+
+async def test_a_page_with_a_filter_is_told_of_what_fits_alone(world: ConsoleWorld, browser: Browser) -> None:
+    await world.relay.create(name="ledger", event_types=["invoice.*"])
+    by_type = live_url(await browser.get(f"{PATH}?type=order.*"))
+    by_consumer = live_url(await browser.get(f"{PATH}?consumer=ledger"))
+    invoice = await world.relay.post_event("invoice.paid")
+    order = await world.relay.post_event("order.made")
+    async with watching(world, by_type) as one, watching(world, by_consumer) as other:
+        assert (await one.next()).receipts == [order["receipt_id"]]
+        assert (await other.next()).receipts == [invoice["receipt_id"]]
+
+
+async def test_a_bad_filter_is_said_beside_its_field(browser: Browser) -> None:
+    page = await browser.get(f"{PATH}?consumer=nobody")
+    assert page.status == 400
+    assert "no endpoint is or was named" in page.text
+    assert _LIVE.search(page.markup) is None
+
+
+@pytest.mark.parametrize("place", ["p99:1", "p06:9.x", "p06:9.-1", "p06:9." + "9" * 30, "p06:9" + "." * 201])
+async def test_a_place_that_is_none_is_refused(browser: Browser, place: str) -> None:
+    assert (await browser.get(f"{PATH}/live?after={place}")).status == 400
+
+
+async def test_nobody_is_told_of_the_events_of_another_tenant(world: ConsoleWorld, browser: Browser) -> None:
+    await world.relay.credentials.key()
+    await world.relay.credentials.tenant("acct_other")
+    key = await world.relay.credentials.key("read", tenant="acct_other")
+    own = await world.relay.credentials.key("read", "ingest")
+    await browser.sign_in(key.secret)
+    url = live_url(await browser.get(PATH))
+    world.relay.shown.append(("Authorization", f"Bearer {own.secret}"))
+    accepted = await world.relay.post_event()
+    assert accepted["receipt_id"] not in (await browser.get(PATH)).markup
+    sender = await world.relay.credentials.key("ingest", tenant="acct_other", name="sender")
+    world.relay.shown[:] = [("Authorization", f"Bearer {sender.secret}")]
+    theirs = await world.relay.post_event()
+    async with watching(world, url, cookie=f"relay_console={browser.cookie}") as stream:
+        assert (await stream.next()).receipts == [theirs["receipt_id"]]
+
+
+async def test_what_a_sender_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
+    """C172, in the tail: what a receiver answered stands in a row."""
+    await world.relay.create(name="ledger")
+    url = live_url(await browser.get(PATH))
+    await world.relay.post_event()
+    await world.relay.attempt(
+        DeliveryMove.BURY, OutcomeClass.PERMANENT, reason=HOSTILE, dead_reason=DeadReason.PERMANENT_FAILURE
+    )
+    await world.relay.sql("update deliveries set last_error = $1", HOSTILE)
+    async with watching(world, url) as stream:
+        told = await stream.next()
+    assert HOSTILE in unescape(told.data)
+    assert HOSTILE not in told.data
+
+
+async def test_many_who_watch_cost_one_look(
+    world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    looks = 0
+    look = following.Following.look
+
+    async def counted(self: following.Following) -> following.Seen | None:
+        nonlocal looks
+        looks += 1
+        return await look(self)
+
+    monkeypatch.setattr(following.Following, "look", counted)
+    monkeypatch.setattr(tail_module, "EVERY_SECONDS", 30.0)
+    await world.relay.post_event()
+    url = live_url(await browser.get(PATH))
+    await world.relay.post_event()
+    async with watching(world, url) as one, watching(world, url) as two, watching(world, url) as three:
+        for each in (one, two, three):
+            await each.next()
+    assert looks == 1
+
+
+async def test_a_consumer_that_no_database_takes_is_a_bad_filter(browser: Browser) -> None:
+    assert (await browser.get(f"{PATH}?consumer=a%00b")).status == 400
+
+
+@pytest.mark.parametrize("batches", [(50, 50, 50), (50, 50, 50, 50), (100, 100, 100, 7)])
+async def test_whoever_comes_back_is_told_how_just_the_rows_stand_that_the_page_has(
+    world: ConsoleWorld, browser: Browser, batches: tuple[int, ...]
+) -> None:
+    await world.relay.create(name="ledger")
+    await world.relay.post_batch(50)
+    page = await browser.get(PATH)
+    assert f'data-most="{ON_PAGE}"' in page.markup
+    table, last = page.markup, None
+    for count in batches:
+        await world.relay.post_batch(count)
+        async with watching(world, live_url(page), last=last) as stream:
+            told = await stream.next()
+        table, last = told.data + table, told.id
+    kept = [each for each in re.findall(r'id="(?:event-(\d+)|more-)', table)[:ON_PAGE] if each]
+    await world.relay.sql("update receipts set acked = 1, outcome = 'delivered', closed_at = now()")
+    async with watching(world, live_url(page), last=last) as stream:
+        told = await stream.next("became")
+    assert sorted(re.findall(r'id="became-(\d+)"', told.data)) == sorted(kept)
+    assert told.data.count("acked 1 of 1") == len(kept)
+
+
+@pytest.fixture
+def summed_up(monkeypatch: pytest.MonkeyPatch) -> list[UUID]:
+    """The receipts of which it is asked what became of them, from now on."""
+    asked: list[UUID] = []
+    became = Tail.became
+
+    async def noted(self: Tail, tenant: str, receipts: Collection[UUID]) -> dict[UUID, Became]:
+        asked.extend(receipts)
+        return await became(self, tenant, receipts)
+
+    monkeypatch.setattr(Tail, "became", noted)
+    return asked
+
+
+async def test_the_page_sums_up_no_more_events_than_it_shows(
+    world: ConsoleWorld, browser: Browser, summed_up: list[UUID]
+) -> None:
+    await world.relay.post_batch(80)
+    assert len(listed(await browser.get(PATH))) == len(summed_up) == 50
+
+
+async def test_a_dear_look_rests(world: ConsoleWorld, summed_up: list[UUID], monkeypatch: pytest.MonkeyPatch) -> None:
+    """By this clock it takes a quarter of a second to sum up a receipt."""
+    monkeypatch.setattr(following, "LONGEST_REST_SECONDS", 10.0)
+    rested = 0.0
+    ambient = replace(real_ambient(), monotonic=lambda: len(summed_up) / 4 + rested)
+    feed = following.Following(Tail(world.relay.database, world.relay.barrier), TENANT, following.Wanted(), ambient)
+    await world.relay.post_event()
+    await feed.look()
+    await world.relay.post_event()
+    rested = 4.5
+    assert await feed.look() is None
+    rested = 5.0
+    assert await feed.look() is not None

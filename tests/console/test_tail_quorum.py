@@ -1,0 +1,69 @@
+"""Claims about the live tail while the standbys of three real servers are there, frozen, and back."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from datetime import UTC, datetime, timedelta
+from uuid import UUID
+
+import pytest
+
+from relay.domain.telemetry import QuorumRegained
+from relay.store.endpoints import Endpoints
+from relay.store.journal import Journal
+from relay.store.tail import Followed, Tail
+from relay.store.vault import Vault, new_key
+from tests.api.world import JSON, World
+from tests.store.world import TENANT, event
+from tests.support.asgi import call
+from tests.support.cluster import Cluster
+
+FROM_DAY = datetime.now(UTC).date() - timedelta(days=1)
+
+
+@pytest.fixture
+async def world(cluster: Cluster, cluster_database: str) -> AsyncIterator[World]:
+    async with World.over(cluster.dsn(cluster_database), quorum=2) as made:
+        yield made
+        cluster.thaw()
+
+
+async def follow(world: World, after: int = 0) -> Followed | None:
+    return await Tail(world.database, world.barrier).follow(TENANT, after, from_day=FROM_DAY)
+
+
+async def append(world: World) -> UUID:
+    """An event that is committed on the primary's disk, whoever has it besides."""
+    added = event()
+    versions = (await Endpoints(world.database, Vault([new_key()])).snapshot()).versions
+    await Journal(world.database, key_retention_seconds=60.0).append(versions, [added])
+    return added.envelope.receipt_id
+
+
+async def test_an_event_is_told_once_it_is_on_the_quorum_and_not_jumped_over_until_then(
+    world: World, cluster: Cluster
+) -> None:
+    first = await append(world)
+    before = await follow(world)
+    assert before is not None
+    assert [each.receipt_id for each in before.arrivals] == [first]
+    cluster.freeze()
+    unconfirmed = await append(world)
+    assert await follow(world, before.place.number) is None
+    cluster.thaw()
+    await world.ear.until(lambda: world.ear.of(QuorumRegained) != [])
+    found = await follow(world, before.place.number)
+    assert found is not None
+    assert [each.receipt_id for each in found.arrivals] == [unconfirmed]
+
+
+async def test_an_event_that_was_refused_for_want_of_the_quorum_is_not_told(world: World, cluster: Cluster) -> None:
+    await world.create(name="ledger")
+    cluster.freeze()
+    reply = await call(world.app, "POST", "/v1/events", headers=[JSON], body=b'{"type":"invoice.paid"}')
+    assert reply.status == 503
+    cluster.thaw()
+    await world.ear.until(lambda: world.ear.of(QuorumRegained) != [])
+    found = await follow(world)
+    assert found is not None
+    assert (found.arrivals, found.came, found.place.number) == ((), 0, 1)

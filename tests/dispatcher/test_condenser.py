@@ -1,0 +1,71 @@
+"""The condenser as one of a dispatcher's loops: days come out of it, and nothing waits for it."""
+
+from __future__ import annotations
+
+import asyncio
+
+import asyncpg
+import pytest
+
+from relay.dispatcher import condenser
+from relay.domain.telemetry import Loop, LoopSucceeded
+from tests.support.dispatching import House
+from tests.support.world import Ear
+
+AN_OLD_NAME = (
+    "insert into signed_requests (tenant, source, digest, fingerprint, expires_at)"
+    " values ('acct_default', 'billing', '', '', now())"
+)
+
+
+async def left(house: House, table: str) -> int:
+    async with house.database.connection() as connection:
+        number: int = await connection.fetchval(f"select count(*) from {table}")  # noqa: S608 # the tests' own
+    return number
+
+
+async def rows_become(house: House, table: str, number: int) -> None:
+    async with asyncio.timeout(15):
+        while await left(house, table) != number:
+            await house.until(lambda: True)
+            await asyncio.sleep(0.01)
+
+
+async def test_a_dispatcher_makes_the_days_and_lets_go_of_what_is_old(
+    house: House, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """More rows than go at once, of all tenants."""
+    monkeypatch.setattr(condenser, "BATCH", 10)
+    await house.execute(
+        "insert into dead_letter_minutes"
+        " values ('acct_default', date_trunc('day', now()) - interval '1 minute', 'a', 'exhausted', 3)"
+    )
+    await house.execute(
+        "insert into open_receipt_days"
+        " select 't' || n, (now() at time zone 'UTC')::date - 31, '{1}' from generate_series(1, 35) n"
+    )
+    async with house.dispatching():
+        await rows_become(house, "dead_letter_days", 1)
+        await rows_become(house, "open_receipt_days where tenant <> ''", 0)
+
+
+async def test_while_no_day_can_be_made_what_is_over_goes(house: House) -> None:
+    """What somebody holds, the condenser waits for alone."""
+    await house.execute(AN_OLD_NAME)
+    holder = await asyncpg.connect(house.dsn)
+    try:
+        async with holder.transaction():
+            await holder.execute("lock table dead_letter_days in access exclusive mode")
+            async with house.dispatching():
+                await house.until(lambda: handled(house.ear, Loop.PRUNER) == 1)
+                assert handled(house.ear, Loop.CONDENSER) is None
+                await holder.execute("rollback; begin")
+                await house.until(lambda: handled(house.ear, Loop.CONDENSER) is not None)
+    finally:
+        await holder.close()
+
+
+def handled(ear: Ear, loop: Loop) -> int | None:
+    """How much a loop has done so far, None before its first round is over."""
+    rounds = [each.handled for each in ear.of(LoopSucceeded) if each.loop is loop]
+    return sum(rounds) if rounds else None

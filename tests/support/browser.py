@@ -1,0 +1,253 @@
+"""A real browser for the tests of the console: Debian's Chromium, driven by Playwright, which brings none of its own.
+
+Owns where the program comes from, and what is held against every page: a `Watch` looks at all pages of its context, and
+at its end nothing may have been said to the browser's console, nothing may have failed, and nothing may have been asked
+of any host but Relay. Whoever expects a fault says which, and it has to come. `axe` and `fits` are claims about one
+page. The browser resolves no names, so that nothing of a test leaves this machine, whatever a page asks for.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import subprocess
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager, contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlsplit
+
+import pytest
+from playwright.async_api import Browser, BrowserContext, ConsoleMessage, Dialog, Page, Request, async_playwright
+
+from tests.support.debian import unpacked
+from tests.support.npm import find_node, install, kept_folder
+from tests.support.run import once
+
+NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
+FETCH_SECONDS = 300.0
+VERSION_SECONDS = 20.0
+ANSWER_MS = 30_000.0
+"""How long a browser is waited for, whatever it is to do; the machine may be busy with other tests."""
+
+AXE = "axe-core@4.14.1"
+AXE_RULES = ("wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice")
+
+LIGHT: Mapping[str, Any] = {"color_scheme": "light"}
+DARK: Mapping[str, Any] = {"color_scheme": "dark"}
+PHONE: Mapping[str, Any] = {"viewport": {"width": 360, "height": 740}, "has_touch": True, "is_mobile": True}
+FORCED_COLORS: Mapping[str, Any] = {"forced_colors": "active"}
+WITHOUT_SCRIPT: Mapping[str, Any] = {"java_script_enabled": False}
+
+_FONTS = """<?xml version="1.0"?>
+<!DOCTYPE fontconfig SYSTEM "fonts.dtd">
+<fontconfig>
+<dir>{root}/usr/share/fonts</dir><dir>/usr/share/fonts</dir>
+<include ignore_missing="yes">{root}/usr/share/fontconfig/conf.avail/30-metric-aliases.conf</include>
+<include ignore_missing="yes">{root}/usr/share/fontconfig/conf.avail/45-latin.conf</include>
+<include ignore_missing="yes">{root}/usr/share/fontconfig/conf.avail/60-latin.conf</include>
+</fontconfig>
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class BrowserProgram:
+    """A browser, what its process needs around it, and the node that runs Playwright: the one that Playwright brings
+    needs a library which small systems lack."""
+
+    path: Path
+    node: str
+    environment: Mapping[str, str] = field(default_factory=dict)
+
+
+def find_browser(config: pytest.Config, factory: pytest.TempPathFactory) -> BrowserProgram:
+    """The machine's own browser, or Debian's out of its packages. Skips the test where neither can be had."""
+    own = once("browser-of-the-machine", find_own)
+    if own is not None:
+        return own
+    folder = kept_folder("chromium", config, factory)
+    root = unpacked("chromium", folder, also=("fonts-liberation",), within=FETCH_SECONDS)
+    return BrowserProgram(_program(root), find_node().node[0], _surroundings(root, folder))
+
+
+def find_own() -> BrowserProgram | None:
+    """The machine's own browser, None without one."""
+    own = next((path for name in NAMES if (path := shutil.which(name)) and _tells_version(path)), None)
+    return None if own is None else BrowserProgram(Path(own), find_node().node[0])
+
+
+def _tells_version(program: str) -> bool:
+    """Whether it is a browser: on some systems that name says only how to get one."""
+    try:
+        told = subprocess.run([program, "--version"], capture_output=True, timeout=VERSION_SECONDS, check=False)
+    except (OSError, subprocess.TimeoutExpired):
+        return False
+    return told.returncode == 0 and re.search(rb"Chrom\w+ \d+", told.stdout) is not None
+
+
+def _program(root: Path) -> Path:
+    program = root / "usr" / "lib" / "chromium" / "chromium"
+    if not program.exists():
+        pytest.skip("missing tool: chromium, which this system's package of that name does not hold")
+    return program
+
+
+def _surroundings(root: Path, folder: Path) -> dict[str, str]:
+    """The environment in which a program finds what came with it."""
+    fonts = folder / "fonts.conf"
+    fonts.write_text(_FONTS.format(root=root))
+    libraries = [path for place in ("usr/lib", "lib") for path in root.glob(f"{place}/*-linux-gnu*")]
+    # what a library of a folder beneath says of where it is, is not true here
+    places = [*libraries, *sorted({path.parent for each in libraries for path in each.glob("*/lib*.so*")})]
+    return {"LD_LIBRARY_PATH": os.pathsep.join(map(str, places)), "FONTCONFIG_FILE": str(fonts)}
+
+
+@asynccontextmanager
+async def running(program: BrowserProgram, home: Path) -> AsyncIterator[Browser]:
+    """The browser, headless. What it keeps lies in `home` and in the folder for temporary files."""
+    environment = {
+        "PATH": os.environ.get("PATH", os.defpath),
+        "HOME": str(home),
+        "TMPDIR": os.environ.get("TMPDIR", str(home)),
+        **program.environment,
+    }
+    # nothing is looked up, so nobody else is asked
+    arguments = ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"]
+    async with AsyncExitStack() as stack:
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("PLAYWRIGHT_NODEJS_PATH", program.node)
+            playwright = await stack.enter_async_context(async_playwright())
+        browser = await playwright.chromium.launch(
+            executable_path=program.path, env=dict(environment), args=arguments, timeout=ANSWER_MS
+        )
+        try:
+            yield browser
+        finally:
+            await browser.close()
+
+
+class Watch:
+    """One context, and everything that went wrong in it. `asked` are the urls that its pages asked for."""
+
+    def __init__(self, context: BrowserContext, origin: str) -> None:
+        self.context = context
+        self.origin = origin
+        self.asked: list[str] = []
+        self.faults: list[str] = []
+        self._expected: list[re.Pattern[str]] = []
+        context.set_default_timeout(ANSWER_MS)
+        context.on("console", self._hear)
+        context.on("weberror", lambda error: self._fault(f"script failed: {error.error}"))
+        context.on("request", self._see_request)
+        context.on("requestfailed", self._see_failure)
+        context.on("dialog", self._see_dialog)
+
+    @contextmanager
+    def expecting(self, *patterns: str) -> Iterator[None]:
+        """Let faults that match come in this block. Each has to."""
+        before, self._expected = self._expected, [*self._expected, *map(re.compile, patterns)]
+        known = len(self.faults)
+        try:
+            yield
+        finally:
+            self._expected = before
+        came, self.faults[known:] = self.faults[known:], []
+        for pattern in patterns:
+            assert any(re.search(pattern, fault) for fault in came), f"nothing like {pattern!r} came, but {came}"
+        self.faults += [fault for fault in came if not any(re.search(pattern, fault) for pattern in patterns)]
+
+    def assert_clean(self) -> None:
+        """Raises `AssertionError` with every fault."""
+        assert not self.faults, "\n".join(self.faults)
+
+    def _fault(self, words: str) -> None:
+        self.faults.append(words)
+
+    def _hear(self, message: ConsoleMessage) -> None:
+        if message.type in {"error", "warning", "assert"}:
+            where = message.location
+            self._fault(f"console {message.type}: {message.text} ({where['url']}:{where['lineNumber']})")
+
+    def _see_request(self, request: Request) -> None:
+        self.asked.append(request.url)
+        parts = urlsplit(request.url)
+        if f"{parts.scheme}://{parts.netloc}" != self.origin:
+            self._fault(f"asked somebody else: {request.method} {request.url}")
+
+    def _see_failure(self, request: Request) -> None:
+        # a stream is broken off by whoever leaves its page, and so is the tab's icon; a download is no page
+        is_left = request.failure == "net::ERR_ABORTED" and request.resource_type in {
+            "eventsource",
+            "document",
+            "other",
+        }
+        if not is_left:
+            self._fault(f"request failed: {request.method} {request.url}: {request.failure}")
+
+    async def _see_dialog(self, dialog: Dialog) -> None:
+        self._fault(f"a dialog opened: {dialog.type} {dialog.message!r}")
+        await dialog.dismiss()
+
+
+@asynccontextmanager
+async def watched(browser: Browser, origin: str, **options: Any) -> AsyncIterator[Watch]:
+    """A context of its own, with nothing from any other. Raises `AssertionError` at its end for what went wrong."""
+    context = await browser.new_context(**{"reduced_motion": "reduce", "base_url": origin, **options})
+    watch = Watch(context, origin)
+    try:
+        yield watch
+    finally:
+        await context.close()
+    watch.assert_clean()
+
+
+def axe_source(config: pytest.Config, factory: pytest.TempPathFactory) -> str:
+    """The script of axe-core. Skips the test where npm cannot fetch it."""
+    folder = install(kept_folder("axe", config, factory), [AXE])
+    return (folder / "node_modules" / "axe-core" / "axe.min.js").read_text()
+
+
+async def axe(page: Page, source: str) -> None:
+    """Raises `AssertionError` with what axe-core finds on the page, where, and what it says about that."""
+    await page.evaluate(source)  # through the debugger, so the page's policy stays as it is
+    options = {"runOnly": {"type": "tag", "values": AXE_RULES}, "resultTypes": ["violations"]}
+    found = await page.evaluate("async (options) => (await axe.run(document, options)).violations", options)
+    assert not found, f"{page.url}\n" + "\n".join(line for violation in found for line in _described(violation))
+
+
+def _described(violation: Mapping[str, Any]) -> Sequence[str]:
+    lines = [f"{violation['id']} ({violation['impact']}): {violation['help']}"]
+    for node in violation["nodes"]:
+        summary = node["failureSummary"].replace("\n", " ")
+        lines.append(f"  {json.dumps(node['target'])} {node['html'][:200]}\n    {summary}")
+    return lines
+
+
+_TOO_WIDE = """() => {
+  const width = document.documentElement.clientWidth;
+  if (document.scrollingElement.scrollWidth <= width) return [];
+  // what is placed absolutely is only held by a box that is placed itself
+  const scrolls = (each) => {
+    let escapes = getComputedStyle(each).position === "absolute";
+    for (let up = each.parentElement; up && up !== document.body; up = up.parentElement) {
+      const style = getComputedStyle(up);
+      if (style.position !== "static") escapes = false;
+      if (!escapes && style.overflowX !== "visible") return true;
+      if (style.position === "absolute") escapes = true;
+    }
+    return false;
+  };
+  const wide = [...document.body.querySelectorAll("*")]
+    .filter((each) => each.getBoundingClientRect().right > width + 0.5 && !scrolls(each));
+  const told = wide.map((each) => each.outerHTML.slice(0, 160));
+  return [`${document.scrollingElement.scrollWidth} of ${width} px`, ...told];
+}"""
+
+
+async def fits(page: Page) -> None:
+    """Raises `AssertionError` if the page as a whole scrolls sideways, with what is too wide."""
+    found = await page.evaluate(_TOO_WIDE)
+    assert not found, f"{page.url} scrolls sideways:\n" + "\n".join(found)

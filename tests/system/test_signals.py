@@ -1,0 +1,54 @@
+"""The signals, as real processes keep them: each is told, and whatever it is made of is there for the days to come."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from tests.support.installation import Installation, Service, add_endpoint, api, eventually, post
+from tests.support.receiver import Receiver
+
+SOON = 90.0
+EVENTS = 3
+KEPT = (
+    "commit_minutes",
+    "acks_counted",
+    "open_receipt_days where tenant <> ''",
+    "dead_letter_minutes",
+    "dead_letter_days",
+)
+
+
+def signals(gateway: Service) -> Any:
+    with api(gateway) as client:
+        return client.get("/v1/signals").raise_for_status().json()
+
+
+async def test_a_gateway_and_a_dispatcher_keep_what_the_signals_are_read_from(
+    installation: Installation, receiver: Receiver
+) -> None:
+    """One endpoint acks, one refuses for good, one is down; and there was a dead letter yesterday."""
+    gateway = installation.gateway()
+    for name, path in (("acks", "/ok"), ("refuses", "/status/404"), ("is-down", "/status/503")):
+        add_endpoint(gateway, receiver.url(path), name=name)
+    for _ in range(EVENTS):
+        assert post(gateway, b'{"type": "invoice.paid"}').status_code == 202
+    await installation.fetch(
+        "insert into dead_letter_minutes"
+        " values ('acct_default', date_trunc('day', now()) - interval '12 hours', 'refuses', 'permanent_failure', 1)"
+    )
+    installation.dispatcher()
+
+    async def told() -> Any:
+        seen = signals(gateway)
+        return seen if seen["commit_latency"]["events"] and seen["throughput"]["acked_per_second"] else None
+
+    seen = await eventually(told, SOON, "commits and acks are told")
+    assert seen["commit_latency"]["events"] == EVENTS
+    assert seen["commit_latency"]["p99_seconds"] > 0
+    assert [(each["consumer"], each["letters"]) for each in seen["dead_letter_inflow"]["data"]] == [("refuses", EVENTS)]
+    assert seen["oldest_open_receipt"]["receipt_id"] is not None
+
+    async def kept() -> bool:
+        return all([await installation.value(f"select count(*) from {each}") for each in KEPT])  # noqa: S608 # ours
+
+    await eventually(kept, SOON, "everything is kept")

@@ -1,0 +1,97 @@
+"""Claims about the sentence that says why an event has not arrived: what a person does is said where it is read."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import Any
+
+import pytest
+
+from relay.cli.waiting import Commands
+from relay.console.receipt_view import Buttons
+from relay.web.story.arrival import Advice, why
+from relay.web.story.boundaries import Passage, boundaries, missing_first
+from relay.web.story.lanes import what_came
+from tests.support.receipts import RECEIPT, RECEIVED, delivery, moment, receipt
+
+NOW = RECEIVED + timedelta(seconds=60)
+DEAD = receipt(delivery(status="dead", attempts=1, reason="exhausted", last_error="503"))
+
+
+@pytest.mark.parametrize(
+    ("advice", "said"),
+    [
+        (Commands(), f"with no next attempt until `relay redrive {RECEIPT} --consumer ledger`."),
+        (Buttons(), "with no next attempt until “Re-drive to ledger”."),
+    ],
+)
+def test_a_dead_letter_is_advised_on_where_it_is_read(advice: Advice, said: str) -> None:
+    assert why(DEAD, {}, NOW, advice).endswith(said)
+
+
+@pytest.mark.parametrize(
+    ("advice", "said"),
+    [
+        (Commands(), "until `relay endpoints resume ledger`."),
+        (Buttons(), "until “Resume” on the page of the endpoint ledger."),
+    ],
+)
+def test_what_is_held_is_advised_on_where_it_is_read(advice: Advice, said: str) -> None:
+    assert why(receipt(delivery(waiting_for="paused")), {}, NOW, advice).endswith(said)
+
+
+@pytest.mark.parametrize("shown", [receipt(), DEAD, receipt(delivery(waiting_for="paused"), delivery(id="2"))])
+@pytest.mark.parametrize("advice", [Commands(), Buttons()])
+def test_it_is_one_sentence(shown: Any, advice: Advice) -> None:
+    assert why(shown, {}, NOW, advice).count(". ") == 0
+
+
+def test_dead_letters_are_told_before_what_moves_and_that_before_what_is_done() -> None:
+    owed = [delivery(id=status, status=status) for status in ("delivered", "in_flight", "dead", "pending")]
+    assert [each["status"] for each in missing_first(owed)] == ["dead", "pending", "in_flight", "delivered"]
+
+
+def test_an_event_that_was_routed_anew_has_passed_b3() -> None:
+    anew = receipt(
+        delivery(),
+        timeline=[
+            moment("B1", "checked", 0.1),
+            moment("B2", "committed", 7.0),
+            moment("B3", "dead_lettered", 7.0),
+            moment("B4", "redriven", 9000.0, "ledger"),
+        ],
+    )
+    _, _, route, _ = boundaries(anew)
+    assert (route.passage, route.said, route.at_ms) == (Passage.PASSED, "re-driven", 9000.0)
+
+
+@pytest.mark.parametrize(
+    ("advice", "deed"),
+    [(Commands(), "`relay dlq discard --consumer ledger --reason endpoint_removed`"), (Buttons(), "“Discard”")],
+)
+@pytest.mark.parametrize("attempts", [0, 3])
+def test_what_a_removed_endpoint_was_owed_can_only_be_given_up(advice: Advice, deed: str, attempts: int) -> None:
+    owed = delivery(status="dead", attempts=attempts, reason="endpoint_removed", endpoint_state="removed")
+    assert why(receipt(owed), {}, NOW, advice) == (
+        f"It has not arrived at ledger: its endpoint was removed, so it cannot be sent again; {deed} gives it up."
+    )
+
+
+@pytest.mark.parametrize(
+    ("status", "error", "reason", "said"),
+    [
+        (200, None, None, "200"),
+        (500, None, "500 (server_error)", "500 (server_error)"),
+        (None, "connect", "connect: refused", "connect: refused"),
+        (200, "reset", None, "200, reset"),
+    ],
+)
+def test_what_came_of_an_attempt_is_said_once(
+    status: int | None, error: str | None, reason: str | None, said: str
+) -> None:
+    assert what_came({"status_code": status, "error_class": error, "reason": reason}) == said
+
+
+def test_an_attempt_under_way_does_not_hide_what_went_wrong_before() -> None:
+    owed = delivery(status="in_flight", attempts=7, last_error="500 (server_error)")
+    assert why(receipt(owed), {}, NOW, Buttons()).endswith('attempt 7 is under way, after "500 (server_error)".')

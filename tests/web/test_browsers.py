@@ -1,0 +1,60 @@
+"""Claims about what a browser says of the page that a request comes from."""
+
+from __future__ import annotations
+
+import pytest
+
+from relay.web.browsers import is_from_elsewhere
+
+OWN = b"127.0.0.1:8080"
+BROWSER = {b"accept-language": b"en"}
+
+
+@pytest.mark.parametrize(
+    "headers",
+    [
+        {},  # HTTP/1.0, and no browser
+        {b"host": OWN},
+        {b"host": b"localhost"},
+        {b"host": b"relay"},
+        {b"host": b"relay", **BROWSER},
+        {b"host": b"relay.example"},  # a program's
+        {b"host": b"relay.localhost:80"},
+        {b"host": b"host.docker.internal:8080", b"accept-language": b"*"},  # Node's fetch in a container
+        {b"host": b"[::1]:8080"},
+        {b"host": OWN, b"origin": b"http://127.0.0.1:8080"},
+        {b"host": OWN, b"sec-fetch-site": b"same-origin", b"origin": b"https://relay.example"},
+        {b"host": OWN, b"sec-fetch-site": b"none"},
+    ],
+)
+def test_what_is_of_this_machine_is_not_from_elsewhere(headers: dict[bytes, bytes]) -> None:
+    assert not is_from_elsewhere(headers)
+
+
+@pytest.mark.parametrize(
+    "headers",
+    [
+        {b"host": b"evil.example", **BROWSER},
+        {b"host": b"127.0.0.1.evil.example:8080", **BROWSER},
+        {b"host": b"localhost.evil.example", **BROWSER},
+        {b"host": b"127.0.0.1, evil.example", **BROWSER},
+        {b"host": b"evil.example", b"accept-language": b"*"},  # a page may set it
+        {b"host": b"docker.internal.evil.example", **BROWSER},
+        {b"host": b"evil.notinternal", **BROWSER},
+        {b"host": b"host.docker.internal", b"origin": b"http://evil.example"},
+        {b"host": b"", **BROWSER},
+        {b"host": b"[::1", **BROWSER},
+        {b"host": b"\xff.example", **BROWSER},
+        {b"host": b"relay.", **BROWSER},
+        {b"host": OWN, b"origin": b"http://evil.example"},
+        {b"host": OWN, b"origin": b"null"},
+        {b"host": OWN, b"origin": b"http://["},
+        {b"host": OWN, b"origin": b"http://\xff"},
+        {b"host": OWN, b"origin": b"http://127.0.0.1:9999"},
+        {b"host": OWN, b"sec-fetch-site": b"cross-site"},
+        {b"host": OWN, b"sec-fetch-site": b"same-site"},
+        {b"host": b"evil.example", b"sec-fetch-site": b"same-origin", b"origin": b"http://evil.example"},
+    ],
+)
+def test_what_a_page_from_elsewhere_may_have_had_a_browser_send_is(headers: dict[bytes, bytes]) -> None:
+    assert is_from_elsewhere(headers)
