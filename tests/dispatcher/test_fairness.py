@@ -16,7 +16,6 @@ from uuid import UUID
 
 import pytest
 
-from relay.broker import Broker
 from relay.dispatcher import ClaimTuning
 from relay.dispatcher.lanes import FIRST_WINDOW
 from relay.domain.outcome import OutcomeClass
@@ -50,17 +49,19 @@ MANY = replace(
 
 
 @pytest.fixture(params=["polling", "broker"])
-def broker(request: pytest.FixtureRequest, house: House) -> Broker | None:
-    return None if request.param == "polling" else MemoryBroker(MemoryStream(), consumer="one", emit=house.ear)
+def stream(request: pytest.FixtureRequest) -> MemoryStream | None:
+    return None if request.param == "polling" else MemoryStream()
 
 
 @asynccontextmanager
-async def dispatching(house: House, broker: Broker | None, *arguments: Any, **how: Any) -> AsyncIterator[None]:
+async def dispatching(house: House, stream: MemoryStream | None, *arguments: Any, **how: Any) -> AsyncIterator[None]:
     """A dispatcher that runs inside the block, and claims by way of its broker if it has one."""
+    broker = None if stream is None else MemoryBroker(stream, consumer="one", emit=house.ear)
     async with house.dispatching(*arguments, broker=broker, **how):
-        await house.until(lambda: broker is None or bool(house.heard(BrokerModeChanged)))
+        if stream is not None:
+            await stream.until_consumed()
         yield
-        assert [told.active for told in house.heard(BrokerModeChanged)] == ([] if broker is None else [True])
+        assert [told.active for told in house.heard(BrokerModeChanged)] == ([] if stream is None else [True])
 
 
 def closed(house: House) -> int:
@@ -94,12 +95,12 @@ async def delivered(house: House) -> Counter[UUID]:
 
 
 async def test_where_permits_are_scarce_every_endpoint_that_answers_has_its_share(
-    house: House, receiver: Receiver, broker: Broker | None
+    house: House, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
     """Eight endpoints that answer after a while want four times the permits that there are."""
     lanes = [await house.endpoint(receiver.url("/slow?ms=50"), max_in_flight=16) for _ in range(8)]
     tuning = replace(TUNING, concurrency=32, claim=replace(TUNING.claim, batch=32))
-    async with dispatching(house, broker, tuning):
+    async with dispatching(house, stream, tuning):
         await owe(house, 800, *lanes)
         for number in (200, 400, 600):
             await until_closed(house, number)
@@ -109,13 +110,13 @@ async def test_where_permits_are_scarce_every_endpoint_that_answers_has_its_shar
 
 
 async def test_an_endpoint_that_hangs_with_twenty_thousand_owed_keeps_its_first_window_and_no_more(
-    house: House, receiver: Receiver, broker: Broker | None
+    house: House, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
     """Case C106."""
     async with Gate() as hanging:
         crowded = await house.endpoint(hanging.url, max_in_flight=64)
         healthy = await house.endpoint(receiver.url("/ok"))
-        async with dispatching(house, broker, FEW, **HANGING):
+        async with dispatching(house, stream, FEW, **HANGING):
             await owe(house, 20_000, crowded)
             await hanging.visits(FIRST_WINDOW, DEADLINE)
             began = time.monotonic()
@@ -128,13 +129,13 @@ async def test_an_endpoint_that_hangs_with_twenty_thousand_owed_keeps_its_first_
 
 
 async def test_endpoints_in_doubt_share_half_of_the_permits(
-    house: House, receiver: Receiver, broker: Broker | None
+    house: House, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
     async with Gate() as hanging:
         in_doubt = [await house.endpoint(hanging.url, max_in_flight=64) for _ in range(PERMITS * 2)]
         await house.execute("update endpoint_state set answered_at = null")
         healthy = await house.endpoint(receiver.url("/ok"), max_in_flight=64)
-        async with dispatching(house, broker, FEW, **HANGING):
+        async with dispatching(house, stream, FEW, **HANGING):
             await owe(house, 1_000, *in_doubt)
             await hanging.visits(PERMITS // 2, DEADLINE)
             await house.events(200, healthy)
@@ -144,7 +145,7 @@ async def test_endpoints_in_doubt_share_half_of_the_permits(
 
 
 async def test_a_hundred_dead_endpoints_hold_up_no_healthy_one(
-    house: House, receiver: Receiver, broker: Broker | None
+    house: House, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))  # nobody listens: connections are refused
@@ -153,7 +154,7 @@ async def test_a_hundred_dead_endpoints_hold_up_no_healthy_one(
             urls = [hanging.url] * 34 + [refused] * 33 + [f"http://dead-{number}.invalid/" for number in range(33)]
             dead = [await house.endpoint(url, max_in_flight=64) for url in urls]
             healthy = [await house.endpoint(receiver.url(f"/ok/{number}")) for number in range(10)]
-            async with dispatching(house, broker, MANY, **HANGING):
+            async with dispatching(house, stream, MANY, **HANGING):
                 await owe(house, 5_000, *dead)
                 await hanging.visits(34 * FIRST_WINDOW, DEADLINE)
                 began = time.monotonic()
@@ -165,13 +166,13 @@ async def test_a_hundred_dead_endpoints_hold_up_no_healthy_one(
 
 
 async def test_a_receiver_that_answers_429_over_and_over_is_charged_for_requests_alone(
-    house: House, broker: Broker | None
+    house: House, stream: MemoryStream | None
 ) -> None:
     """Case C90: what waits behind the hold spends nothing, and so nothing dies although few attempts are allowed."""
     owed, refusals = 40, 12
     async with Gate() as gate:
         endpoint = await house.endpoint(gate.url, max_in_flight=1)
-        async with dispatching(house, broker, retry=replace(RETRY, max_attempts=5)):
+        async with dispatching(house, stream, retry=replace(RETRY, max_attempts=5)):
             receipts = await house.events(owed, endpoint)
             for number in range(owed + refusals):
                 (await gate.visit(DEADLINE)).answer(429 if number < refusals else 200)
@@ -180,11 +181,11 @@ async def test_a_receiver_that_answers_429_over_and_over_is_charged_for_requests
 
 
 async def test_a_limit_that_holds_deliveries_back_many_times_spends_no_attempt(
-    house: House, receiver: Receiver, broker: Broker | None
+    house: House, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
     """Case C90."""
     endpoint = await house.endpoint(receiver.url("/ok"), rate_per_second=20.0, burst=1)
-    async with dispatching(house, broker, retry=replace(RETRY, max_attempts=5)):
+    async with dispatching(house, stream, retry=replace(RETRY, max_attempts=5)):
         receipts = await house.events(30, endpoint)
         await until_closed(house, 30)
     assert {(await house.delivery(receipt)).attempts for receipt in receipts} == {1}

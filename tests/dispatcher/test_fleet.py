@@ -91,7 +91,7 @@ async def until_asked(stream: MemoryStream, call: str, times: int) -> None:
 
 async def holding_two_of_four(house: House, gate: Gate, endpoint: UUID, stream: MemoryStream) -> None:
     """Return once two deliveries are at the gate, and one message with two more is held."""
-    await house.until(lambda: modes(house) == [True])
+    await stream.until_consumed()
     await house.events(4, endpoint)
     await gate.visits(2, 10)
     await until_standing(consumer(house, stream, "looks"), unread=0, pending=1)
@@ -109,7 +109,7 @@ async def test_what_is_accepted_is_announced_claimed_by_its_id_and_delivered_onc
 ) -> None:
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with house.dispatching(broker=consumer(house, stream)):
-        await house.until(lambda: modes(house) == [True])
+        await stream.until_consumed()
         await house.events(200, endpoint)
         await house.until(lambda: len(attempted(house)) == 200)
     assert (set(attempted(house).values()), stream.calls["announce"] > 0) == ({1}, True)
@@ -120,7 +120,7 @@ async def test_every_message_is_acknowledged(house: House, receiver: Receiver, s
     endpoint = await house.endpoint(receiver.url("/ok"))
     broker = consumer(house, stream)
     async with house.dispatching(broker=broker):
-        await house.until(lambda: modes(house) == [True])
+        await stream.until_consumed()
         await house.events(100, endpoint)
         await house.until(lambda: len(attempted(house)) == 100)
     standing = await broker.standing()
@@ -135,7 +135,7 @@ async def test_two_dispatchers_share_what_is_announced_and_send_nothing_twice(
         house.dispatching(broker=consumer(house, stream, "one")),
         house.dispatching(broker=consumer(house, stream, "two")),
     ):
-        await house.until(lambda: modes(house) == [True, True])
+        await stream.until_consumed(2)
         await house.events(500, endpoint)
         await house.until(lambda: len(attempted(house)) == 500)
     assert set(attempted(house).values()) == {1}
@@ -149,7 +149,7 @@ async def test_a_dispatcher_that_comes_later_has_its_window_full_while_more_is_d
     async with Gate() as gate:
         endpoint = await house.endpoint(gate.url, max_in_flight=4)
         async with house.dispatching(tuning, broker=consumer(house, stream, "one")):
-            await house.until(lambda: modes(house) == [True])
+            await stream.until_consumed()
             await house.events(40, endpoint)
             await gate.visits(4, 10)
             await until_standing(consumer(house, stream, "looks"), unread=0, pending=2)
@@ -166,7 +166,7 @@ async def test_the_windows_of_a_whole_fleet_are_full_again_after_each_answer(
         endpoint = await house.endpoint(gate.url, max_in_flight=4)
         for number in range(3):
             await stack.enter_async_context(house.dispatching(tuning, broker=consumer(house, stream, str(number))))
-        await house.until(lambda: modes(house) == [True] * 3)
+        await stream.until_consumed(3)
         await house.events(80, endpoint)
         for _ in range(5):
             for visit in await gate.visits(12, 10):
@@ -177,7 +177,7 @@ async def test_what_the_broker_loses_is_announced_again(house: House, receiver: 
     """C130: the stream is emptied while everything in it waits for a lane that is full."""
     endpoint = await house.endpoint(receiver.url("/slow?ms=30"))
     async with house.dispatching(QUICK, broker=consumer(house, stream)):
-        await house.until(lambda: modes(house) == [True])
+        await stream.until_consumed()
         await house.events(100, endpoint)
         await house.until(lambda: len(attempted(house)) >= 10)
         stream.flush()
@@ -190,7 +190,7 @@ async def test_without_the_broker_deliveries_are_polled_for_and_with_it_announce
 ) -> None:
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with house.dispatching(QUICK, broker=consumer(house, stream)):
-        await house.until(lambda: modes(house) == [True])
+        await stream.until_consumed()
         stream.is_away = True
         await house.events(50, endpoint)
         await house.until(lambda: len(attempted(house)) == 50)
@@ -205,7 +205,7 @@ async def test_without_the_broker_deliveries_are_polled_for_and_with_it_announce
 async def test_a_claim_that_is_lost_is_acknowledged_and_dropped(house: House, stream: MemoryStream) -> None:
     broker, other = consumer(house, stream), consumer(house, stream, "other")
     async with house.dispatching(broker=broker):
-        await house.until(lambda: modes(house) == [True])
+        await stream.until_consumed()
         await other.announce([[uuid4() for _ in range(50)]] * 4)
         await quiet(other)
     assert not house.heard(LoopCrashed)
@@ -218,7 +218,7 @@ async def test_ids_that_are_fed_twice_are_not_sent_twice(
     endpoint = await house.endpoint(receiver.url("/slow?ms=20"))
     other = consumer(house, stream, "other")
     async with house.dispatching(broker=consumer(house, stream)), house.dispatching(broker=other):
-        await house.until(lambda: modes(house) == [True, True])
+        await stream.until_consumed(2)
         await house.events(100, endpoint)
         owed = [row[0] for row in await rows(house, "select id from deliveries")]
         await other.announce([owed[:50], owed[50:], owed[:50], owed[50:]])
@@ -235,7 +235,7 @@ async def test_what_was_announced_before_it_was_there_is_delivered_within_a_poll
     other = consumer(house, stream, "other")
     addition = event(to=(endpoint,))
     async with house.dispatching(broker=consumer(house, stream)):
-        await house.until(lambda: modes(house) == [True])
+        await stream.until_consumed()
         await other.announce([[addition.fan_out[0][0]]])
         await quiet(other)
         snapshot = await house.endpoints.snapshot()
@@ -251,7 +251,7 @@ async def test_a_retry_waits_in_the_database_and_is_sent_once_when_it_is_due(
     async with AsyncExitStack() as stack:
         for number in range(8):
             await stack.enter_async_context(house.dispatching(broker=consumer(house, stream, str(number))))
-        await house.until(lambda: modes(house) == [True] * 8)
+        await stream.until_consumed(8)
         await house.execute("update endpoints set status = 'paused', revision = revision + 1")
         await house.event(endpoint)
         await house.execute("update deliveries set due_at = now() + interval '12 hours'")
@@ -357,7 +357,7 @@ async def test_a_lane_that_hangs_costs_few_claims_and_keeps_no_other_lane(
     async with Gate() as gate:
         hanging, healthy = await house.endpoint(gate.url, max_in_flight=2), await house.endpoint(receiver.url("/ok"))
         async with house.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(house, stream)):
-            await house.until(lambda: modes(house) == [True])
+            await stream.until_consumed()
             await house.events(50, hanging)
             await gate.visits(2, 10)
             claims.clear()
@@ -386,7 +386,7 @@ async def test_what_is_read_for_a_full_lane_does_not_slow_down_what_is_left_over
     async with Gate() as gate:
         endpoint = await house.endpoint(gate.url, max_in_flight=1)
         async with house.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(house, stream)):
-            await house.until(lambda: modes(house) == [True])
+            await stream.until_consumed()
             await house.events(2, endpoint)
             (first,) = await gate.visits(1, 10)
             for _ in range(16):
@@ -406,7 +406,7 @@ async def test_where_permits_are_scarce_nothing_is_let_go_for_what_is_read_after
     tuning = replace(TUNING, concurrency=32, claim=replace(TUNING.claim, batch=32))
     other, most = consumer(house, stream, "other"), 0
     async with house.dispatching(tuning, broker=consumer(house, stream)):
-        await house.until(lambda: modes(house) == [True])
+        await stream.until_consumed()
         await house.events(30, *lanes)
         for number in range(20, 801, 20):
             await until_attempted(house, number)
@@ -427,7 +427,7 @@ async def test_an_idle_consumer_asks_the_broker_once_per_wait(
     monkeypatch.setattr(MemoryBroker, "receive", noting)
     monkeypatch.setattr(consuming, "WAIT_SECONDS", 0.2)
     async with house.dispatching(broker=consumer(house, stream)):
-        await house.until(lambda: modes(house) == [True])
+        await stream.until_consumed()
         waits.clear()
         await house.until(lambda: len(waits) >= 10)
     assert set(waits) == {0.2}
@@ -442,7 +442,7 @@ async def test_where_nobody_announces_a_dispatcher_looks_by_itself(
     async with house.database.kept_connection() as leads:
         assert await leads.fetchval("select pg_try_advisory_lock($1)", announcing.PUBLISHING_LOCK)
         async with house.dispatching(replace(TUNING, sweep_seconds=0.5), broker=consumer(house, stream)):
-            await house.until(lambda: modes(house) == [True])
+            await stream.until_consumed()
             await house.events(150, endpoint)
             await house.until(lambda: len(attempted(house)) == 150)
         await leads.execute("select pg_advisory_unlock_all()")
@@ -453,7 +453,7 @@ async def test_a_broker_that_hangs_is_done_without(house: House, receiver: Recei
     """C134."""
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with house.dispatching(QUICK, broker=consumer(house, stream)):
-        await house.until(lambda: modes(house) == [True])
+        await stream.until_consumed()
         stream.freeze()
         await house.events(50, endpoint)
         await house.until(lambda: len(attempted(house)) == 50)
@@ -481,7 +481,7 @@ async def test_what_is_not_on_the_quorum_is_not_sent_because_it_was_announced(
     endpoint = await house.endpoint(receiver.url("/ok"))
     tuning = replace(TUNING, quorum=2, quorum_seconds=0.05)
     async with house.dispatching(tuning, broker=consumer(house, stream)):
-        await house.until(lambda: modes(house) == [True])
+        await stream.until_consumed()
         await house.event(endpoint)
         await house.until(lambda: bool(house.heard(DeliveriesHandedBack)))
         await house.until(lambda: len(house.heard(DeliveriesHandedBack)) >= 2)
@@ -497,8 +497,7 @@ async def test_a_broker_that_takes_no_writes_is_told_of_once_and_used_again_when
     monkeypatch.setattr(mode, "REST_SECONDS", 0.02)
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with house.dispatching(QUICK, broker=consumer(house, stream)):
-        await house.until(lambda: modes(house) == [True])
-        await until_asked(stream, "receive", 2)  # after the trial it waits for a message
+        await stream.until_consumed()
         stream.demote()
         asked = stream.calls["receive"]
         for number in range(1, 11):
@@ -569,7 +568,7 @@ async def test_words_for_another_installation_are_told_of_once_a_minute(
     """Two installations on one stream: each takes what is for the other, which is late then."""
     endpoint, other = await house.endpoint(receiver.url("/ok")), consumer(house, stream, "other")
     async with house.dispatching(broker=consumer(house, stream)):
-        await house.until(lambda: modes(house) == [True])
+        await stream.until_consumed()
         await house.events(50, endpoint)
         await house.until(lambda: len(attempted(house)) == 50)
         await other.announce([list(attempted(house))])  # ours, and delivered: nobody is a stranger
@@ -622,7 +621,7 @@ async def test_lanes_by_the_hundred_are_announced_in_rotation(
         house.dispatching(broker=consumer(house, stream, "one")),
         house.dispatching(broker=consumer(house, stream, "two")),
     ):
-        await house.until(lambda: modes(house) == [True, True])
+        await stream.until_consumed(2)
         await house.events(3, *endpoints)
         await house.until(lambda: len(attempted(house)) == 450)
         await quiet(consumer(house, stream))

@@ -338,11 +338,13 @@ async def test_of_two_dispatchers_one_announces_and_the_other_one_after_it(
         broker.told = Counter()
     endpoint = await house.endpoint(receiver.url("/ok"))
     first, second = brokers
-    async with house.dispatching(TUNING, broker=first) as leader:
-        await house.until(lambda: first.told.total() == 0 and bool(house.heard(BrokerModeChanged)))
+    tuning = replace(TUNING, sweep_seconds=3_600.0)  # nobody looks by himself, however long the broker is silent
+    async with house.dispatching(tuning, broker=first) as leader:
+        await stream.until_consumed()
         await house.events(50, endpoint)
         await house.until(lambda: sum(len(each.attempts) for each in house.heard(AttemptsRecorded)) == 50)
-        async with house.dispatching(TUNING, broker=second):
+        async with house.dispatching(tuning, broker=second):
+            await stream.until_consumed(2)
             await house.events(50, endpoint)
             await house.until(lambda: sum(len(each.attempts) for each in house.heard(AttemptsRecorded)) == 100)
             assert (first.told.total(), second.told.total()) == (100, 0)

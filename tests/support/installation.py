@@ -9,6 +9,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
+import itertools
 import json
 import os
 import random
@@ -89,22 +91,31 @@ async def eventually(ask: Callable[[], Awaitable[Answer]], within: float, what: 
 
 
 def free_port() -> int:
-    """A port of loopback that nobody listens on, outside of those that the system gives to connections by itself.
+    """A port of loopback that nobody listens on, and that is given to nobody else.
 
-    Tests that run side by side choose from different ports: between here and listening, another could choose the same.
+    That it is free now says nothing of those that were given before: who has one may not listen yet, or not any more
+    and soon again, or wants nobody to listen there. So none comes twice before all have come, which are thousands.
     """
-    low, high = map(int, Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split())
-    workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
-    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
-    chance = random.SystemRandom()
     while True:
-        port = chance.randrange(10_000 + worker % workers, 65_000, workers)
-        if low <= port <= high:
-            continue
+        port = next(_own_ports())
         with socket.socket() as probe, contextlib.suppress(OSError):
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             probe.bind((LOOPBACK, port))
             return port
+
+
+@functools.cache
+def _own_ports() -> Iterator[int]:
+    """This worker's share of the ports that the system gives to no connection by itself, round and round.
+
+    The order is by chance, so that two runs on one machine do not go in step.
+    """
+    low, high = map(int, Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split())
+    workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+    ports = [port for port in range(10_000 + worker % workers, 65_000, workers) if not low <= port <= high]
+    random.SystemRandom().shuffle(ports)
+    return itertools.cycle(ports)
 
 
 class Service:

@@ -38,6 +38,8 @@ class MemoryStream:
         self.lives = 0
         """How often it came up empty."""
         self._numbers = 0
+        self._waiters: set[str] = set()
+        self._waiter_came = asyncio.Event()
         self._unread: list[tuple[str, Message | None]] = []
         self._added: dict[str, float] = {}
         self._pending: dict[str, _Held] = {}
@@ -87,6 +89,17 @@ class MemoryStream:
         """Add an entry that Relay cannot read."""
         self._add(None)
 
+    async def until_consumed(self, dispatchers: int = 1, within: float = 15.0) -> None:
+        """Return once so many have waited for a message. Raises `TimeoutError`.
+
+        A dispatcher polls at first, and tells that the broker serves while its last claim may still be under way: what
+        is appended then may never be announced. It waits for a message only when that is over.
+        """
+        async with asyncio.timeout(within):
+            while len(self._waiters) < dispatchers:
+                self._waiter_came.clear()
+                await self._waiter_came.wait()
+
     @property
     def announced(self) -> list[tuple[UUID, ...]]:
         """What is unread, in order."""
@@ -102,6 +115,10 @@ class MemoryStream:
     def _wake(self) -> None:
         self._changed.set()
         self._changed = asyncio.Event()
+
+    def _note_waiter(self, consumer: str) -> None:
+        self._waiters.add(consumer)
+        self._waiter_came.set()
 
     def _take(self, consumer: str, count: int, now: float) -> list[tuple[str, Message | None]]:
         self.consumers.add(consumer)
@@ -162,6 +179,8 @@ class MemoryBroker:
         ends = loop.time() + max(0.0, min(wait_seconds, LONGEST_WAIT_SECONDS))
         while True:
             await self._reach("receive")
+            if wait_seconds > 0:
+                self._stream._note_waiter(self._consumer)
             changed = self._stream._changed
             self._notice()
             taken = self._stream._take(self._consumer, count, loop.time())

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from relay.embedded import ServerInUse
-from tests.support.installation import children
+from tests.support.installation import children, free_port
 from tests.support.run import Run
 
 ROOT = Path(__file__).parents[2]
@@ -127,6 +127,12 @@ def test_what_workers_share_is_made_once(tmp_path: Path) -> None:
     with ThreadPoolExecutor(3) as pool:
         assert list(pool.map(run, range(3))) == [0] * 3
     assert made.read_text() == "made\n"
+
+
+def test_no_port_is_given_twice_although_nobody_listens_on_it_yet() -> None:
+    """One `relay up` is given three at once. Of so many that are drawn by chance, some are alike."""
+    ports = [free_port() for _ in range(1_000)]
+    assert len(set(ports)) == len(ports)
 
 
 def command_line(pid: int) -> bytes:
