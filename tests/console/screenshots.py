@@ -68,7 +68,7 @@ def shots(scene: Scene) -> list[Shot]:
 _A_MONTH_BEHIND = """
 create temporary view days as select (now() at time zone 'UTC')::date - ago as day from generate_series(1, 30) ago;
 update tenants set created_at = now() - interval '31 days';
-insert into commit_days select day, 100000, 0.003, 0.018, 0.004, 0.014 from days;
+insert into commit_days select day, 100000, 0.004, 0.014 from days;
 insert into open_receipt_days
 select tenant, day, array(select n % 48 from generate_series(1, 288) n)
 from days, unnest(array['', 'acct_default']) tenant on conflict do nothing;

@@ -91,6 +91,25 @@ async def test_the_page_says_whose_endpoint_nothing_is_sent_to(
     assert f"ledger ‖ {state}: waits until its endpoint is resumed" in page.text
 
 
+@pytest.mark.parametrize(
+    ("fields", "said"),
+    [
+        ({"consumer": "mailer"}, "To whom mailer ‖ paused: waits until its endpoint is resumed"),
+        ({}, "what is theirs waits until they are resumed: mailer"),
+    ],
+)
+async def test_the_page_says_so_of_a_consumer_behind_the_groups_that_it_has_looked_at(
+    world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch, fields: dict[str, str], said: str
+) -> None:
+    monkeypatch.setattr("relay.console.bulk.MOST_GROUPS", 1)
+    await dead(world, 1, "one", "other")
+    await world.relay.sql(
+        "update endpoints set name = 'mailer', status = 'paused'"
+        " where id = (select id from endpoints order by id desc limit 1)"
+    )
+    assert said in (await ask(browser, **fields)).text
+
+
 async def test_the_page_says_what_cannot_be_redriven_and_why(world: ConsoleWorld, browser: Browser) -> None:
     endpoint = await world.relay.create(name="ledger")
     await dead(world, 2, "mailer")

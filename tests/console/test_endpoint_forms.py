@@ -279,3 +279,26 @@ async def test_a_hostile_name_stays_text(world: ConsoleWorld, browser: Browser) 
     page = await browser.get(f"{PATH}/{endpoint['id']}/edit")
     assert fields_of(page)["name"] == HOSTILE
     assert HOSTILE not in page.markup
+
+
+@pytest.mark.parametrize("url", [URL + "?token={}", URL + "?{}", "https://hooks.slack.com/services/T1/B1/{}"])
+async def test_a_token_that_was_changed_beside_a_mistake_is_asked_for_again_and_not_passed_over(
+    world: ConsoleWorld, browser: Browser, url: str
+) -> None:
+    endpoint = await world.relay.create(url=url.format("oldsesame"))
+    where = f"{PATH}/{endpoint['id']}/edit"
+    page = await edit(browser, endpoint, url=url.format("newsesame"), burst="none")
+    for _ in range(2):
+        assert "sesame" not in page.markup
+        page = await browser.post(where, fields_of(page) | {"burst": "3"})
+        assert (page.status, 'id="url-wrong"' in page.markup) == (422, True)
+    await browser.post(where, fields_of(page) | {"url": url.format("newsesame")})
+    assert [row["url"] for row in await world.relay.sql("select url from endpoints")] == [url.format("newsesame")]
+
+
+async def test_a_token_that_was_left_alone_stays_through_a_mistake(world: ConsoleWorld, browser: Browser) -> None:
+    endpoint = await world.relay.create(url=URL + "?token=sesame")
+    page = await edit(browser, endpoint, burst="none")
+    page = await browser.post(f"{PATH}/{endpoint['id']}/edit", fields_of(page) | {"burst": "3"})
+    (row,) = await world.relay.sql("select url from endpoints")
+    assert (page.status, row["url"]) == (303, URL + "?token=sesame")

@@ -6,6 +6,8 @@ import asyncio
 import json
 import re
 from collections.abc import AsyncIterator
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
 from html import unescape
 from typing import Any
 from urllib.parse import quote
@@ -98,7 +100,7 @@ async def test_what_waits_for_a_retry_says_when_the_next_attempt_is(world: Conso
     assert f"the next attempt is at {owed['next_attempt_at'][:19].replace('T', ' ')} UTC" in why(page)
     assert 'class="sign failed"' in picture(page)
     assert 'class="sign next"' in picture(page)
-    assert live_url(page).startswith(f"{path(accepted)}/live?since=")
+    assert live_url(page).startswith(f"{path(accepted)}/live?")
 
 
 @pytest.mark.parametrize(
@@ -480,9 +482,9 @@ async def test_whoever_joins_others_is_not_set_back_to_what_they_saw_last(
     joins: asyncio.Queue[None] = asyncio.Queue()
     join = _Feed.join
 
-    def told_of(feed: _Feed, **how: bool) -> Any:
+    def told_of(feed: _Feed) -> Any:
         joins.put_nowait(None)
-        return join(feed, **how)
+        return join(feed)
 
     monkeypatch.setattr(_Feed, "join", told_of)
     monkeypatch.setattr(receipts, "Watch", Slow)
@@ -501,6 +503,37 @@ async def test_whoever_joins_others_is_not_set_back_to_what_they_saw_last(
             await joins.get()
             looks_again.set()
             assert "it is due" not in await anext(follow(joined))
+
+
+async def test_a_page_that_a_gateway_with_another_clock_made_is_told_of_the_end(world: ConsoleWorld) -> None:
+    """It has closed between the page and its stream."""
+    accepted = await sent(world.relay)
+    hour_ahead = replace(real_ambient(), now=lambda: datetime.now(UTC) + timedelta(hours=1))
+    page = await ConsoleWorld.beside(world.relay, hour_ahead).browser().get(path(accepted))
+    await world.relay.attempt(DeliveryMove.ACK, OutcomeClass.SUCCESS)
+    async with (
+        asyncio.timeout(30),
+        served(world.app) as (host, port),
+        httpx.AsyncClient(base_url=f"http://{host}:{port}", trust_env=False, timeout=30) as client,
+        client.stream("GET", live_url(page)) as stream,
+    ):
+        await told(follow(stream), "It has arrived")
+
+
+async def test_what_a_discard_says_it_leaves_alone_it_does(
+    world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """It dies while the page is being made, so the page has to name it."""
+    accepted = await sent(world.relay)
+    post = Api.post
+
+    async def dying(api: Api, *what: Any, **how: Any) -> Any:
+        await kill(world)
+        return await post(api, *what, **how)
+
+    monkeypatch.setattr(Api, "post", dying)
+    page = await browser.get(f"{path(accepted)}/discard")
+    assert ("still on its way" in page.text, "dead letter: " in page.text) == (False, True)
 
 
 async def told(events: AsyncIterator[str], words: str) -> None:
@@ -535,7 +568,7 @@ async def test_a_receipt_of_which_nothing_changes_is_told_once_and_looked_at_eve
         return await get(of, address, *rest)
 
     monkeypatch.setattr(Api, "get", counted)
-    watch = Watch(api, accepted["receipt_id"], Selection(), real_ambient().now)
+    watch = Watch(api, accepted["receipt_id"], Selection(), real_ambient().monotonic)
     seen = [await watch() for _ in range(100)]
     assert seen[0] is not None
     assert seen[1:] == [None] * 99
@@ -551,7 +584,7 @@ async def test_no_look_at_a_receipt_passes_for_answered_while_the_database_is_aw
         raise ApiRefused(503, {"code": "database_unavailable", "title": "Database unavailable"})
 
     monkeypatch.setattr(Api, "get", away)
-    watch = Watch(Api(world.relay.api, ANONYMOUS), accepted["receipt_id"], Selection(), real_ambient().now)
+    watch = Watch(Api(world.relay.api, ANONYMOUS), accepted["receipt_id"], Selection(), real_ambient().monotonic)
     for _ in range(100):
         with pytest.raises(ApiRefused):
             await watch()

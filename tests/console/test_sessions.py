@@ -57,6 +57,13 @@ async def test_a_part_of_a_page_leads_the_whole_page_to_signing_in(admin: Made, 
     assert (page.status, page.reply.headers["hx-redirect"]) == (200, f"{SIGN_IN}?next=%2Fconsole%2F")
 
 
+async def test_the_way_back_from_signing_in_names_no_tenant(admin: Made, browser: Browser) -> None:
+    """The new session is in its key's own, whichever the old one looked at."""
+    browser.headers = [("HX-Request", "true")]
+    page = await browser.get("/console/tail?type=a.b&tenant=acct_acme")
+    assert page.reply.headers["hx-redirect"] == f"{SIGN_IN}?next=%2Fconsole%2Ftail%3Ftype%3Da.b"
+
+
 async def test_a_stream_without_a_session_says_that_it_is_over(admin: Made, browser: Browser) -> None:
     browser.headers = [("Accept", "text/event-stream")]
     page = await browser.get(HOME)

@@ -331,6 +331,9 @@ async def test_a_live_part_of_one_tenant_does_not_go_on_with_another(world: Cons
     browser.headers = [("HX-Request", "true")]
     page = await browser.get("/console/tail?type=a.b&tenant=acct_default")
     assert page.reply.headers["hx-redirect"] == "/console/tail?type=a.b"
+    browser.headers = []
+    page = await browser.get("/console/tail?type=a.b&tenant=acct_default")
+    assert (page.status, page.location) == (303, "/console/tail?type=a.b")
 
 
 @pytest.mark.parametrize("tenant", ["acct_nobody", HOSTILE])

@@ -17,6 +17,7 @@ from starlette.types import ASGIApp
 
 from relay.console import ConsoleDeps, create_console
 from relay.console.sessions import COOKIE
+from relay.domain.ambient import Ambient
 from relay.store.quorum import see
 from relay.store.sessions import Sessions
 from relay.store.signed_requests import SignedRequests
@@ -121,23 +122,27 @@ class ConsoleWorld:
     async def over(cls, dsn: str) -> AsyncIterator[ConsoleWorld]:
         """A process over that database."""
         async with World.over(dsn) as relay:
-            ambient = real_ambient()
-            console = create_console(
-                ConsoleDeps(
-                    api=relay.api,
-                    prover=relay.prover,
-                    sessions=Sessions(relay.database),
-                    requests=SignedRequests(relay.database),
-                    sight=partial(see, relay.database),
-                    quorum=1,
-                    tail=Tail(relay.database, relay.barrier),
-                    health=relay.health,
-                    ambient=ambient,
-                    is_draining=relay.draining,
-                    version="1.2.3",
-                )
+            yield cls.beside(relay, real_ambient())
+
+    @classmethod
+    def beside(cls, relay: World, ambient: Ambient) -> ConsoleWorld:
+        """A console with these clocks in front of that."""
+        console = create_console(
+            ConsoleDeps(
+                api=relay.api,
+                prover=relay.prover,
+                sessions=Sessions(relay.database),
+                requests=SignedRequests(relay.database),
+                sight=partial(see, relay.database),
+                quorum=1,
+                tail=Tail(relay.database, relay.barrier),
+                health=relay.health,
+                ambient=ambient,
+                is_draining=relay.draining,
+                version="1.2.3",
             )
-            yield cls(relay, beneath("/console", console, relay.app))
+        )
+        return cls(relay, beneath("/console", console, relay.app))
 
     def browser(self) -> Browser:
         """A browser that was never here."""

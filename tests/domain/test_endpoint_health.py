@@ -13,7 +13,6 @@ from relay.domain.endpoint_health import (
     RecentAttempt,
     failures,
     newest,
-    quantile,
     rates,
     slots,
 )
@@ -69,15 +68,6 @@ def test_an_attempt_without_a_time_counts_and_bends_no_quantile() -> None:
     lost = attempt(1, OutcomeClass.RETRYABLE, total_ms=None)
     found = rates([lost, attempt(2, total_ms=4.0)], since=NOW - timedelta(hours=1), until=NOW)
     assert (found.attempts, found.p50_ms, found.p95_ms) == (2, 4.0, 4.0)
-
-
-@given(st.lists(st.floats(0, 1e6), min_size=1).map(sorted), st.floats(0, 1))
-def test_a_quantile_is_the_least_value_that_enough_of_them_do_not_exceed(values: list[float], share: float) -> None:
-    found = quantile(values, share)
-    assert found in values
-    assert sum(each <= found for each in values) >= share * len(values)
-    below = [each for each in values if each < found]
-    assert len(below) < max(share * len(values), 1)
 
 
 @given(st.lists(st.tuples(st.floats(0, HOUR), st.sampled_from(OutcomeClass))))

@@ -111,3 +111,12 @@ def test_two_days_say_nothing_of_what_is_normal() -> None:
 def test_some_bad_days_do_not_move_what_is_normal() -> None:
     days = [(0.007, 0.012)] * 18 + [(0.5, 9.0)] * 12
     assert signals.normal_range(days) == NormalRange(0.007, 0.012, 30)
+
+
+@given(st.lists(st.floats(0, 1e6), min_size=1), st.floats(0, 1))
+def test_a_quantile_is_the_least_value_that_enough_of_them_do_not_exceed(values: list[float], share: float) -> None:
+    found = signals.share_of(values, share)
+    assert found in values
+    assert sum(each <= found for each in values) >= share * len(values)
+    below = [each for each in values if each < found]
+    assert len(below) < max(share * len(values), 1)

@@ -13,7 +13,7 @@ from relay.domain.signals import NormalRange
 from relay.store.database import Database
 from relay.store.health import Health
 from relay.store.issuer import Issuer
-from relay.store.signal_days import SignalDays
+from relay.store.signal_days import STRETCH, SignalDays
 from relay.store.signals import Signals
 from tests.store.world import TENANT, World, event, new_id
 
@@ -59,7 +59,6 @@ async def test_a_day_holds_for_normal_between_what_nine_tenths_of_its_stretches_
     assert day["commits"] == 10_000
     assert day["low"] == pytest.approx(0.010, rel=0.1)
     assert day["high"] == pytest.approx(0.010, rel=0.1)
-    assert day["p99"] == pytest.approx(0.400, rel=0.1)
 
 
 async def test_a_day_that_is_not_over_is_not_made(world: World, days: SignalDays) -> None:
@@ -100,8 +99,7 @@ async def test_minutes_go_once_their_days_are_made_and_days_after_thirty(world: 
     for ago in (0, 1, 2, 3):
         await commit(world, await yesterday_at(world, 0, ago=ago), 0.010)
     await world.sql(
-        "insert into commit_days select (now() at time zone 'UTC')::date - ago, 1, 1, 1, 1, 1"
-        " from generate_series(5, 40) ago"
+        "insert into commit_days select (now() at time zone 'UTC')::date - ago, 1, 1, 1 from generate_series(5, 40) ago"
     )
     await days.condense()
     await days.forget(batch=100)
@@ -118,7 +116,7 @@ async def test_what_is_old_goes_in_batches(world: World, days: SignalDays) -> No
 
 async def test_what_is_normal_of_commits_is_read_of_the_days_before(world: World, store: Signals) -> None:
     await world.sql(
-        "insert into commit_days select (now() at time zone 'UTC')::date - ago, 1, 1, 1, 0.007, 0.012"
+        "insert into commit_days select (now() at time zone 'UTC')::date - ago, 1, 0.007, 0.012"
         " from generate_series(0, 3) ago"
     )
     assert (await store.read(TENANT)).commit.normal == NormalRange(0.007, 0.012, 3)
@@ -187,7 +185,7 @@ async def test_the_oldest_open_receipt_of_each_stretch_is_kept_whoever_looks_and
     assert len(rows[TENANT]) <= 2
     assert set(rows[""]) == {0.0}
     assert {len(row["oldest"]) for row in await world.sql("select oldest from open_receipt_days")} == {
-        signals.STRETCHES
+        timedelta(days=1) // STRETCH
     }
 
 

@@ -22,6 +22,8 @@ from relay.console.calls import ApiRefused, Json
 from relay.console.dead_letters import DISCARD, FIELDS, MOMENTS, PATH, REDRIVE, Group, Letter, groups_of, letter_of
 from relay.console.lists import Asked, moment, wrong_fields
 from relay.console.visits import Form, Visit, visited
+from relay.domain.credentials import Scope
+from relay.web.credentials import require
 from relay.web.problems import ErrorCode, refuse
 
 STEP = 500
@@ -236,7 +238,7 @@ def _end(wanted: Mapping[str, str], counted: Json) -> str:
 
 async def _ask(visit: Visit, kind: Kind, asked: Asked, wrong: Mapping[str, str]) -> Response:
     """The page that says what it would do, and asks."""
-    _may_change(visit)
+    require(visit.caller, Scope.ADMIN)
     faults, found = dict(wrong), dict[str, Any](course=None)
     try:
         found = await _begin(visit, kind, asked)
@@ -258,14 +260,9 @@ async def _ask(visit: Visit, kind: Kind, asked: Asked, wrong: Mapping[str, str])
     )
 
 
-def _may_change(visit: Visit) -> None:
-    if not visit.may_change:
-        raise refuse(ErrorCode.SCOPE_MISSING, "this takes a key with the scope admin")
-
-
 async def _take_step(visit: Visit, kind: Kind) -> Response:
     """One step, under its name. Whoever asks for it again is shown what it did."""
-    _may_change(visit)
+    require(visit.caller, Scope.ADMIN)
     course = Course.read(visit.form)
     if kind is KINDS[1] and not visit.form.has("sure"):
         asked = Asked(PATH, course.fields, moments=frozenset(MOMENTS))
@@ -296,7 +293,7 @@ async def _count_on(visit: Visit, kind: Kind, course: Course) -> Course:
 async def _show_stopped(visit: Visit, kind: Kind) -> Response:
     """A change that nobody goes on with, and how to. Anybody can write its url, so what is left is counted anew, and a
     discard asks for its tick again."""
-    _may_change(visit)
+    require(visit.caller, Scope.ADMIN)
     course = await _count_on(visit, kind, Course.read(visit.request.query_params))
     return _course(visit, kind, replace(course, clock=""), is_stopped=True)
 

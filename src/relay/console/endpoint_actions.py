@@ -21,6 +21,8 @@ from relay.console.forms import faults_of
 from relay.console.snippets import snippets
 from relay.console.visits import Visit, visited
 from relay.domain.chat import CHAT_TRANSPORTS
+from relay.domain.credentials import Scope
+from relay.web.credentials import require
 from relay.web.problems import ErrorCode, refuse
 
 _ROTATED_MEANWHILE = "The endpoint was changed since this page was made, so its secret was not rotated. Look again."
@@ -43,12 +45,6 @@ def page_of(visit: Visit, action: str = "") -> str:
 def api_of(visit: Visit, action: str = "") -> str:
     """The endpoint of this visit at the API."""
     return api_path(visit.request.path_params["id"], action)
-
-
-def require_may_change(visit: Visit) -> None:
-    """Raises `Refused` for whoever may only look: the form is not for them either."""
-    if not visit.may_change:
-        raise refuse(ErrorCode.SCOPE_MISSING, "Your key lacks the scope admin, so it changes no endpoint.")
 
 
 def is_chat(endpoint: Json) -> bool:
@@ -94,7 +90,7 @@ async def resume(visit: Visit) -> Response:
 
 async def show_rotate(visit: Visit) -> Response:
     """What a rotation does."""
-    require_may_change(visit)
+    require(visit.caller, Scope.ADMIN)
     return await _rotation(visit, {})
 
 
@@ -115,7 +111,7 @@ async def _rotation(visit: Visit, wrong: dict[str, str]) -> Response:
 
 async def rotate(visit: Visit) -> Response:
     """Give it a new secret, and show it this once."""
-    require_may_change(visit)
+    require(visit.caller, Scope.ADMIN)
     endpoint, seen = await visit.api.get_tagged(api_of(visit))
     if visit.form.text("seen") != seen:
         return await _rotation(visit, {"": _ROTATED_MEANWHILE})
@@ -225,7 +221,7 @@ async def remove(visit: Visit) -> Response:
 
 
 async def _endpoint(visit: Visit) -> Json:
-    require_may_change(visit)
+    require(visit.caller, Scope.ADMIN)
     return await visit.api.get(api_of(visit))
 
 

@@ -25,6 +25,9 @@ FIELDS = (*PLAIN, "url", "transport", *NUMBERS, "event_types", "retry", *RETRY_N
 DEFAULT, OWN = "", "own"
 """Choices of the retry rule beside the presets: the installation's, and one of four numbers."""
 
+AGAIN = f"{HIDDEN}type-again{HIDDEN}"
+"""Stands in a url for what was typed and is not shown again. Stars alone would pass for the url that is stored."""
+
 _NUMBER = re.compile(r"-?\d{1,15}(?:\.\d{1,15})?", re.ASCII)
 
 
@@ -47,7 +50,12 @@ def filled(endpoint: Json) -> dict[str, str]:
 def typed(form: Form) -> dict[str, str]:
     """What stands in the form, for the same form again: without its secret, and without what its headers open."""
     shown = {name: form.text(name) for name in FIELDS}
-    return {**shown, "url": display_url(shown["url"]), "headers": "\n".join(_without_credentials(form)), "secret": ""}
+    return {**shown, "url": _url_again(shown["url"]), "headers": "\n".join(_without_credentials(form)), "secret": ""}
+
+
+def _url_again(url: str) -> str:
+    shown = display_url(url)
+    return url if shown == url else shown.replace(HIDDEN, AGAIN)
 
 
 def _without_credentials(form: Form) -> Iterator[str]:

@@ -13,7 +13,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.calls import ApiRefused, Json
-from relay.console.endpoint_actions import api_of, page_of, require_may_change, show_secret
+from relay.console.endpoint_actions import api_of, page_of, show_secret
 from relay.console.endpoint_fields import (
     DEFAULT,
     FIELDS,
@@ -29,7 +29,9 @@ from relay.console.endpoint_look import PATH
 from relay.console.forms import faults_of
 from relay.console.visits import Form, Visit, visited
 from relay.domain.backoff import PRESETS
+from relay.domain.credentials import Scope
 from relay.domain.endpoint import AckMode, SignatureProfile, Transport
+from relay.web.credentials import require
 from relay.web.problems import ErrorCode
 
 NEW = f"{PATH}/new"
@@ -63,13 +65,13 @@ _CHANGED_MEANWHILE = (
 
 async def show_new(visit: Visit) -> Response:
     """The form for a new endpoint."""
-    require_may_change(visit)
+    require(visit.caller, Scope.ADMIN)
     return _form(visit, typed(Form({})), {})
 
 
 async def create(visit: Visit) -> Response:
     """Make an endpoint, and show its secret this once."""
-    require_may_change(visit)
+    require(visit.caller, Scope.ADMIN)
     body, wrong = new_body(visit.form)
     if not wrong:
         try:
@@ -83,7 +85,7 @@ async def create(visit: Visit) -> Response:
 
 async def show_edit(visit: Visit) -> Response:
     """The form for an endpoint that is there."""
-    require_may_change(visit)
+    require(visit.caller, Scope.ADMIN)
     return await _as_it_is(visit, {})
 
 
@@ -94,7 +96,7 @@ async def _as_it_is(visit: Visit, wrong: dict[str, str]) -> Response:
 
 async def change(visit: Visit) -> Response:
     """Change what was changed in the form."""
-    require_may_change(visit)
+    require(visit.caller, Scope.ADMIN)
     endpoint, seen = await visit.api.get_tagged(api_of(visit))
     # what was changed in the form can be told only beside the endpoint that it was filled from
     if visit.form.text("seen") != seen:

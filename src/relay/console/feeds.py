@@ -94,9 +94,9 @@ class _Feed:
         self.listeners: set[_Listener] = set()
         self.task = asyncio.create_task(self._run(), name="console feed")
 
-    def join(self, *, with_last: bool) -> _Listener:
+    def join(self) -> _Listener:
         listener = _Listener()
-        if with_last and self._last is not None:
+        if self._last is not None:
             listener.queue.put_nowait(self._last)
         if self._is_away:
             listener.queue.put_nowait(AWAY)
@@ -162,9 +162,8 @@ class Feeds:
         every: float,
         write: Callable[[Any], Iterable[Event]],
         still_holds: Callable[[], Awaitable[bool]],
-        with_last: bool = True,
     ) -> StreamingResponse:
-        """The answer that tells of each look which saw something new, the last one first unless that is not wanted.
+        """The answer that tells of each look which saw something new, the last one first.
 
         Who joins a feed that runs already has its looks, whatever `look` and `every` say. `write` makes events of one
         look for this listener alone. Raises `Refused` (`overloaded`).
@@ -176,7 +175,7 @@ class Feeds:
             self._streams[tenant] += 1
             try:
                 yield f"retry: {RETRY_MS}\n\n"
-                with self._joined((tenant, key), look, every, with_last=with_last) as listener:
+                with self._joined((tenant, key), look, every) as listener:
                     async for event in self._heard(listener, write, still_holds):
                         yield ":\n\n" if event is _ALIVE else event.written()
             finally:
@@ -185,11 +184,11 @@ class Feeds:
         return _response(lines())
 
     @contextmanager
-    def _joined(self, key: Hashable, look: Look, every: float, *, with_last: bool) -> Iterator[_Listener]:
+    def _joined(self, key: Hashable, look: Look, every: float) -> Iterator[_Listener]:
         feed = self._feeds.get(key)
         if feed is None or feed.task.done():
             feed = self._feeds[key] = _Feed(look, every, self._ambient)
-        listener = feed.join(with_last=with_last)
+        listener = feed.join()
         try:
             yield listener
         finally:

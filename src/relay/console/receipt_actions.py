@@ -23,7 +23,7 @@ from relay.console.receipts import PATH
 from relay.console.sessions import new_token
 from relay.console.visits import Visit, visited
 from relay.domain.credentials import Scope
-from relay.web.problems import ErrorCode, refuse
+from relay.web.credentials import require
 from relay.web.story.boundaries import has_no_endpoint, is_dead
 
 Json = Mapping[str, Any]
@@ -101,7 +101,7 @@ def _left(delivery: Json, consumer: str | None) -> str:
 
 async def ask_redrive(visit: Visit) -> Response:
     """Say what a re-drive will do."""
-    _require(visit, Scope.ADMIN)
+    require(visit.caller, Scope.ADMIN)
     receipt, consumer = await _asked(visit)
     return _ask(
         visit,
@@ -146,12 +146,12 @@ def _kept(delivery: Json, consumer: str | None) -> str:
 
 async def ask_discard(visit: Visit) -> Response:
     """Say what will be given up."""
-    _require(visit, Scope.ADMIN)
+    require(visit.caller, Scope.ADMIN)
     receipt, consumer = await _asked(visit)
     title = "Discard" if consumer is None else f"Discard the dead letter of {consumer}"
-    plan = discard_plan(receipt, consumer)
     counted = await visit.api.post(_DISCARD, {**_letters(receipt["receipt_id"], consumer), "dry_run": True})
-    until = counted["as_of"]
+    # read after that moment, so that all that has died by then is named
+    until, plan = counted["as_of"], discard_plan(await _receipt(visit), consumer)
     return _ask(visit, receipt, consumer, title=title, action="discard", button="Discard", plan=plan, until=until)
 
 
@@ -174,7 +174,7 @@ def _letters(receipt_id: str, consumer: str | None) -> dict[str, object]:
 
 async def ask_ack(visit: Visit) -> Response:
     """Say what an ack will do."""
-    _require(visit, Scope.INGEST)
+    require(visit.caller, Scope.INGEST)
     receipt, consumer = await _asked(visit)
     doing, leaving = [], []
     for each in receipt["deliveries"]:
@@ -233,11 +233,6 @@ async def _asked(visit: Visit) -> tuple[Json, str | None]:
 async def _receipt(visit: Visit) -> Json:
     receipt: Json = await visit.api.get(path_of(visit.request.path_params["id"]))
     return receipt
-
-
-def _require(visit: Visit, scope: Scope) -> None:
-    if scope not in visit.caller.scopes:
-        raise refuse(ErrorCode.SCOPE_MISSING, f"this takes a key with the scope {scope.value}; yours only looks")
 
 
 def _once(visit: Visit) -> str:

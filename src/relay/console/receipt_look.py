@@ -8,9 +8,8 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
-from datetime import datetime
-from typing import Any
+from dataclasses import dataclass
+from typing import Any, NamedTuple
 from urllib.parse import quote
 
 from relay.console.calls import Api, ApiRefused
@@ -72,13 +71,18 @@ class Selection:
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """What a look saw that began `at`: `attempts` by the delivery's id, `endpoints` by theirs, both for what has a
-    lane."""
+    """What a look saw: `attempts` by the delivery's id, `endpoints` by theirs, both for what has a lane."""
 
     receipt: Json
     attempts: Mapping[str, list[Json]]
     endpoints: Mapping[str, Json]
-    at: datetime = field(compare=False)
+
+
+class Watched(NamedTuple):
+    """What a watch saw, and by when it had read the receipt, in this process's monotonic seconds."""
+
+    seen: Seen
+    read_by: float
 
 
 def require_consumer(receipt: Json, consumer: str | None) -> None:
@@ -97,14 +101,14 @@ def path_of(receipt_id: str) -> str:
     return f"/v1/receipts/{quote(receipt_id, safe='')}"
 
 
-async def look(api: Api, receipt_id: str, selection: Selection, at: datetime) -> Seen:
-    """Look at it; `at` is now. Raises `ApiRefused`, and `Refused` where the selection is none of this receipt."""
+async def look(api: Api, receipt_id: str, selection: Selection) -> Seen:
+    """Look at it. Raises `ApiRefused`, and `Refused` where the selection is none of this receipt."""
     receipt = await api.get(path_of(receipt_id))
     require_consumer(receipt, selection.consumer)
-    return await _closer(api, receipt, selection, at)
+    return await _closer(api, receipt, selection)
 
 
-async def _closer(api: Api, receipt: Json, selection: Selection, at: datetime) -> Seen:
+async def _closer(api: Api, receipt: Json, selection: Selection) -> Seen:
     lanes = selection.page(receipt)[:MOST_LANES]
     held = dict.fromkeys(each["endpoint_id"] for each in selection.of(receipt) if each["waiting_for"] == PAUSED)
     names = list(held)[:MOST_ENDPOINTS]
@@ -114,7 +118,6 @@ async def _closer(api: Api, receipt: Json, selection: Selection, at: datetime) -
         receipt,
         {each["id"]: found["attempts"] for each, found in zip(lanes, deliveries, strict=True) if found is not None},
         {name: found for name, found in zip(names, endpoints, strict=True) if found is not None},
-        at,
     )
 
 
@@ -132,27 +135,27 @@ async def _found(api: Api, path: str) -> Json | None:
 class Watch:
     """Looks again and again for those who watch one receipt; None where there is nothing new."""
 
-    def __init__(self, api: Api, receipt_id: str, selection: Selection, now: Callable[[], datetime]) -> None:
+    def __init__(self, api: Api, receipt_id: str, selection: Selection, monotonic: Callable[[], float]) -> None:
         self._api = api
-        self._now = now
+        self._monotonic = monotonic
         self._receipt_id = receipt_id
         self._selection = selection
         self._receipt: Json | None = None
         self._in_vain = 0
 
-    async def __call__(self) -> Seen | None:
+    async def __call__(self) -> Watched | None:
         """Look, unless nothing has happened for a while and it is not time yet. Raises `ApiRefused`."""
         self._in_vain += 1
         if self._in_vain > _PATIENCE and self._in_vain % _SELDOM:
             return None
-        at = self._now()
         try:
             receipt = await self._api.get(path_of(self._receipt_id))
             if receipt == self._receipt:
                 return None
-            seen = await _closer(self._api, receipt, self._selection, at)
+            read_by = self._monotonic()
+            seen = await _closer(self._api, receipt, self._selection)
         except ApiRefused:
             self._in_vain = 0  # a look that is skipped would pass for one that was answered
             raise
         self._receipt, self._in_vain = receipt, 0
-        return seen
+        return Watched(seen, read_by)

@@ -8,9 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
-from datetime import UTC, datetime
 from typing import Any
-from urllib.parse import urlencode
 
 from starlette.responses import Response
 from starlette.routing import Route
@@ -19,7 +17,7 @@ from relay.console import payloads
 from relay.console.calls import Api, ApiRefused
 from relay.console.events import receipt_url
 from relay.console.feeds import OVER, Event
-from relay.console.receipt_look import FIELDS, Seen, Selection, Watch, look, path_of, require_consumer
+from relay.console.receipt_look import FIELDS, Seen, Selection, Watch, Watched, look, path_of, require_consumer
 from relay.console.receipt_view import durability, envelope, redrive_button, story
 from relay.console.rendering import render
 from relay.console.visits import Visit, frame_of, visited
@@ -35,15 +33,14 @@ async def show_receipt(visit: Visit) -> Response:
     """The page."""
     receipt_id = visit.request.path_params["id"]
     selection = Selection.read(visit.request.query_params)
-    now = visit.deps.ambient.now()
-    seen, payload = await asyncio.gather(look(visit.api, receipt_id, selection, now), _payload(visit.api, receipt_id))
+    seen, payload = await asyncio.gather(look(visit.api, receipt_id, selection), _payload(visit.api, receipt_id))
     url = receipt_url(seen.receipt["receipt_id"])
     asked = f"?{visit.request.url.query}" if visit.request.url.query else ""
     return visit.page(
         "receipt.html",
         title=seen.receipt["type"],
         receipt=seen.receipt,
-        live_url=f"{url}/live?{urlencode({**visit.request.query_params, 'since': seen.at.isoformat()})}",
+        live_url=f"{url}/live{asked}",
         page_url=f"{url}{asked}",
         envelope=envelope(seen.receipt),
         durability=durability(seen.receipt),
@@ -76,28 +73,21 @@ async def watch_receipt(visit: Visit) -> Response:
     """The story anew whenever it has changed, until the receipt is closed."""
     receipt_id = visit.request.path_params["id"]
     selection = Selection.read(visit.request.query_params)
-    since = _instant(visit.query("since"))
-    require_consumer(await visit.api.get(path_of(receipt_id)), selection.consumer)
+    joined_at = visit.deps.ambient.monotonic()
+    as_it_is = await visit.api.get(path_of(receipt_id))
+    require_consumer(as_it_is, selection.consumer)
 
-    def write(seen: Seen) -> Iterator[Event]:
-        if seen.at < since:
-            return  # whoever joins others has a page that is newer than what they saw last
+    def write(watched: Watched) -> Iterator[Event]:
+        seen = watched.seen
+        if watched.read_by < joined_at and seen.receipt != as_it_is:
+            return  # what others saw last is over, which the next look tells to all
         view = {**frame_of(visit.request, visit.deps, visit), **_story(visit, seen, selection)}
         yield Event("story", render("parts/story.html", view))
         if seen.receipt["state"] == "closed":
             yield OVER
 
-    watch = Watch(visit.api, receipt_id, selection, visit.deps.ambient.now)
+    watch = Watch(visit.api, receipt_id, selection, visit.deps.ambient.monotonic)
     return visit.stream(("receipt", receipt_id, selection), watch, every=LOOK_EVERY_SECONDS, write=write)
-
-
-def _instant(text: str | None) -> datetime:
-    """When the page was made that listens; long ago where it does not say."""
-    try:
-        said = datetime.fromisoformat(text or "")
-    except ValueError:
-        return datetime.min.replace(tzinfo=UTC)
-    return said if said.tzinfo is not None else said.replace(tzinfo=UTC)
 
 
 async def download_payload(visit: Visit) -> Response:
@@ -111,6 +101,6 @@ async def download_payload(visit: Visit) -> Response:
 
 routes = [
     Route(PATH, visited(show_receipt, *FIELDS), methods=["GET"]),
-    Route(f"{PATH}/live", visited(watch_receipt, *FIELDS, "since"), methods=["GET"]),
+    Route(f"{PATH}/live", visited(watch_receipt, *FIELDS), methods=["GET"]),
     Route(f"{PATH}/payload", visited(download_payload), methods=["GET"]),
 ]

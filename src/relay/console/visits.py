@@ -124,23 +124,11 @@ class Visit:
         response = HTMLResponse(render(template, {**frame_of(self.request, self.deps, self), **view}), status)
         return self.keep(response)
 
-    def fragment(self, template: str, **view: object) -> Response:
-        """A part of a page, for one that is shown already."""
-        return self.keep(HTMLResponse(render(template, {**frame_of(self.request, self.deps, self), **view})))
-
     def say(self, path: str, code: str) -> Response:
         """Go to a page, which says what was done."""
         return self.keep(RedirectResponse(saying(path, code), 303))
 
-    def stream(
-        self,
-        key: Hashable,
-        look: Look,
-        *,
-        every: float,
-        write: Callable[[Any], Iterable[Event]],
-        with_last: bool = True,
-    ) -> Response:
+    def stream(self, key: Hashable, look: Look, *, every: float, write: Callable[[Any], Iterable[Event]]) -> Response:
         """Server-sent events for as long as the session holds, see `Feeds.stream`; the key is within the tenant."""
         feeds: Feeds = self.request.app.state.feeds
 
@@ -151,8 +139,7 @@ class Visit:
                 return True  # nothing is told meanwhile either; it is asked again
             return caller is not None and caller.tenant == self.caller.tenant
 
-        tenant = self.caller.tenant
-        return feeds.stream(tenant, key, look, every=every, write=write, still_holds=still_holds, with_last=with_last)
+        return feeds.stream(self.caller.tenant, key, look, every=every, write=write, still_holds=still_holds)
 
     async def take_once(self) -> None:
         """Let a form that bears a token of its own count once, wherever it comes again. Raises `SentBefore`.
@@ -221,11 +208,11 @@ def visited(handler: Handler, *knows: str, is_page: bool = True) -> Endpoint:
     async def endpoint(request: Request) -> Response:
         deps: ConsoleDeps = request.app.state.deps
         visitor = await find_visitor(deps, request)
+        request, was_made_for = _without_tenant(request)
         if visitor.caller is None:
             return sign_in_first(request)
-        request, was_made_for = _without_tenant(request)
         if was_made_for not in {None, visitor.caller.tenant}:
-            return over() if _is_stream(request) else Response(headers={"hx-redirect": _address(request)})
+            return _lead(request, _address(request))
         visit = Visit(request, deps, visitor, visitor.caller, Api(deps.api, visitor.caller), Form({}))
         if request.method not in {"GET", "HEAD"}:
             form = await read_form(request)
@@ -279,13 +266,18 @@ def _asked(request: Request) -> Iterator[str]:
 
 def sign_in_first(request: Request) -> Response:
     """To the page where one signs in, and from there back."""
+    asked = urlencode({"next": _address(request)} if request.method == "GET" else {"said": "session_over"})
+    return _lead(request, f"{SIGN_IN}?{asked}")
+
+
+def _lead(request: Request, address: str) -> Response:
+    """Lead the whole page there, whichever part of it asks; a stream ends, upon which its page asks."""
     if _is_stream(request):
         return over()
-    asked = urlencode({"next": _address(request)} if request.method == "GET" else {"said": "session_over"})
     if request.headers.get("hx-request"):
         # no 401: a browser would tell of that as of a fault, and there is none
-        return Response(headers={"hx-redirect": f"{SIGN_IN}?{asked}"})
-    return RedirectResponse(f"{SIGN_IN}?{asked}", 303)
+        return Response(headers={"hx-redirect": address})
+    return RedirectResponse(address, 303)
 
 
 async def read_form(request: Request) -> Form:

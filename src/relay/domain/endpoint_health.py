@@ -6,7 +6,6 @@ Invariant: what waits behind a gate (`deferred`) is no attempt, so it spoils no 
 
 from __future__ import annotations
 
-import math
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
@@ -15,6 +14,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain.outcome import OutcomeClass
+from relay.domain.signals import share_of
 
 SLOTS = 30
 """Into how many parts of the same length a stretch is cut."""
@@ -87,20 +87,15 @@ def newest(attempts: Sequence[RecentAttempt], *, now: datetime, within_seconds: 
 def rates(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> Rates:
     """What came of those attempts that began since then."""
     counted = [each for each in attempts if each.at >= since and each.outcome_class is not OutcomeClass.DEFERRED]
-    times = sorted(each.total_ms for each in counted if each.total_ms is not None)
+    times = [each.total_ms for each in counted if each.total_ms is not None]
     return Rates(
         since=since,
         until=until,
         attempts=len(counted),
         succeeded=sum(each.outcome_class is OutcomeClass.SUCCESS for each in counted),
-        p50_ms=quantile(times, 0.5),
-        p95_ms=quantile(times, 0.95),
+        p50_ms=share_of(times, 0.5) if times else None,
+        p95_ms=share_of(times, 0.95) if times else None,
     )
-
-
-def quantile(ordered: Sequence[float], share: float) -> float | None:
-    """The smallest of the values, in order, that so large a share of them does not exceed; None of none."""
-    return ordered[max(math.ceil(share * len(ordered)), 1) - 1] if ordered else None
 
 
 def slots(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> list[Slot]:

@@ -29,9 +29,6 @@ FEWEST_DAYS = 3
 DAYS_RANGE = (0.05, 0.95)
 """Between these shares of its stretches lies what a day holds for normal."""
 
-STRETCHES = 288
-"""How many stretches of five minutes a day has."""
-
 SHORTEST_SECONDS, LONGEST_SECONDS = 1e-4, 10.0
 _BUCKETS_IN_TEN = 24
 WIDTH = math.pow(10, 1 / _BUCKETS_IN_TEN)

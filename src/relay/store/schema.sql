@@ -1346,8 +1346,6 @@ CREATE TABLE public.audit (
 CREATE TABLE public.commit_days (
     day date NOT NULL,
     commits bigint NOT NULL,
-    p50 double precision NOT NULL,
-    p99 double precision NOT NULL,
     low double precision NOT NULL,
     high double precision NOT NULL
 );

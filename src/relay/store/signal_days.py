@@ -54,7 +54,7 @@ class SignalDays:
     async def _condense_commits(self, day: date) -> None:
         """An hour at a time: whoever else runs in this process need not wait for the whole."""
         midnight = datetime.combine(day, time(), UTC)
-        whole, slow, commits = [0] * signals.BUCKETS, list[float](), 0
+        slow, commits = list[float](), 0
         for hour in range(24):
             began = midnight + timedelta(hours=hour)
             async with self._database.connection() as connection:
@@ -65,10 +65,8 @@ class SignalDays:
                 commits += row["commits"]
             for counted in map(signals.add_up, stretches.values()):
                 slow += [p99] if (p99 := signals.percentile(counted, 0.99)) is not None else []
-                whole = signals.add_up([whole, counted])
-        p50, p99 = signals.percentile(whole, 0.5), signals.percentile(whole, 0.99)
         if not slow:
             return
         low, high = (signals.share_of(slow, share) for share in signals.DAYS_RANGE)
         async with self._database.connection() as connection:
-            await connection.execute(statements.text("keep_commit_day"), day, commits, p50, p99, low, high)
+            await connection.execute(statements.text("keep_commit_day"), day, commits, low, high)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 
 import pytest
@@ -73,6 +74,27 @@ async def test_a_redrive_whose_step_is_not_answered_says_that_it_stands_still(
     await page.unroute("**/console/dead-letters/redrive")
     await page.get_by_role("button", name="Go on").click()
     await expect(page.locator("#course")).to_contain_text("Done. 1\u202f200 re-driven", timeout=30_000)
+
+
+async def test_stop_keeps_the_focus_from_step_to_step_and_stops_where_it_has_come_to(visitor: Visitor) -> None:
+    unwanted(visitor.relay, "bulk.stopped")
+    _, page = await visitor.signed_in()
+    steps: asyncio.Queue[Route] = asyncio.Queue()
+
+    async def hold(route: Route) -> None:
+        await (steps.put(route) if route.request.headers.get("hx-request") else route.continue_())
+
+    await page.route("**/console/dead-letters/redrive", hold)
+    await begin(page, "bulk.stopped")
+    second = await asyncio.wait_for(steps.get(), 30)
+    stop = page.get_by_role("link", name="Stop")
+    await stop.focus()
+    await second.continue_()
+    await asyncio.wait_for(steps.get(), 30)
+    await expect(stop).to_be_focused()
+    await page.keyboard.press("Enter")
+    await expect(page.locator("#course")).to_contain_text("Stopped. 1\u202f000 of 1\u202f200 re-driven")
+    await expect(stop).to_be_hidden()
 
 
 async def test_without_script_it_goes_on_by_a_button_and_stops(visitor: Visitor) -> None:

@@ -101,6 +101,21 @@ for (const name of ["htmx:responseError", "htmx:sendError", "htmx:timeout"]) {
   });
 }
 
+// "Stop" stays while the steps come and go, and is told where each has come to. Once it is used no step begins by itself,
+// however long the page that it leads to takes.
+const stopLink = document.getElementById("stop");
+if (stopLink) {
+  let isStopped = false;
+  stopLink.addEventListener("click", () => { isStopped = true; });
+  document.addEventListener("submit", () => { isStopped = false; }, { capture: true });
+  document.addEventListener("htmx:beforeRequest", (event) => { if (isStopped) event.preventDefault(); });
+  document.addEventListener("htmx:afterSwap", () => {
+    const address = document.getElementById("course")?.dataset.stop;
+    stopLink.hidden = !address;
+    if (address) stopLink.href = address;
+  });
+}
+
 // A part that is made anew by itself: what was unfolded stays so, boxes stay where they were scrolled to, and whoever is
 // in it by keyboard stays where he was.
 const nameOf = (each) => each.dataset.key ?? each.getAttribute("href") ?? each.getAttribute("aria-label");

@@ -11,8 +11,6 @@ create table commit_minutes (
 create table commit_days (
     day date primary key,
     commits bigint not null,
-    p50 double precision not null,
-    p99 double precision not null,
     low double precision not null,
     high double precision not null
 );

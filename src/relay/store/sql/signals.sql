@@ -83,11 +83,11 @@ order by m.day;
 select c.minute, c.commits, c.counts from commit_minutes c where c.minute >= $1 and c.minute < $2 order by c.minute;
 
 -- name: keep_commit_day
--- parameters: day date, commits bigint, p50 seconds, p99 seconds, low seconds, high seconds
+-- parameters: day date, commits bigint, low seconds, high seconds
 -- index: commit_days_pkey
-insert into commit_days (day, commits, p50, p99, low, high) values ($1, $2, $3, $4, $5, $6)
+insert into commit_days (day, commits, low, high) values ($1, $2, $3, $4)
 on conflict (day) do update
-set commits = excluded.commits, p50 = excluded.p50, p99 = excluded.p99, low = excluded.low, high = excluded.high;
+set commits = excluded.commits, low = excluded.low, high = excluded.high;
 
 -- name: condense_dead_letters
 -- parameters: low share double precision, high share double precision
