@@ -67,6 +67,22 @@ async def test_an_ack_names_its_consumer_as_well(world: World) -> None:
     assert (reply.status, reply.json()["delivery_id"]) == (200, accepted["deliveries"][0]["id"])
 
 
+@pytest.mark.parametrize("removed_first", [True, False])
+async def test_a_name_acks_nothing_of_the_endpoint_that_had_it_before(world: World, removed_first: bool) -> None:
+    """An endpoint is replaced by one that was owed the event too, and takes its name."""
+    made = [await world.create(name=name, ack="explicit") for name in ("one", "other")]
+    old, new = made if removed_first else reversed(made)
+    receipt = (await world.post_event())["receipt_id"]
+    await world.send("DELETE", f"/v1/endpoints/{old['id']}")
+    await world.send("PATCH", f"/v1/endpoints/{new['id']}", {"name": old["name"]})
+    for _ in range(2):
+        assert (await ack(world, receipt, consumer=old["name"])).json()["state"] == "open"
+    shown = (await world.get(f"/v1/receipts/{receipt}")).json()
+    (acked,) = [each for each in shown["deliveries"] if each["status"] == "delivered"]
+    assert acked["endpoint_id"] == new["id"]
+    assert [each["delivery_id"] for each in shown["timeline"] if each["what"] == "acked"] == [acked["id"]]
+
+
 async def test_the_same_ack_again_is_answered_with_the_same_bytes_and_told_once(world: World) -> None:
     accepted = await received(world)
     replies = [await ack(world, accepted["receipt_id"], consumer="ledger") for _ in range(3)]

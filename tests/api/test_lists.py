@@ -252,7 +252,7 @@ async def test_an_unknown_consumer_is_answered_with_some_that_there_are(world: W
     for number in range(12):
         await world.create(name=f"c{number}")
     detail: str = (await world.get(f"{RECEIPTS}?consumer=c99")).json()["detail"]
-    named = detail.removeprefix("consumer: no endpoint is or was named 'c99'; there are ").split(", ")
+    named = detail.removeprefix("consumer: no endpoint (nor a removed one) is named 'c99'; there are ").split(", ")
     assert (len(set(named)), named[-1]) == (11, "and more at /v1/endpoints")
     assert set(named[:10]) <= {f"c{number}" for number in range(12)}
 

@@ -502,7 +502,7 @@ BAD_FILTERS: list[tuple[object, str]] = [
     ({"reason": "boredom"}, "reason: Input should be 'exhausted', 'permanent_failure', 'refused', 'no_route'"),
     ({"reason": None}, "reason: cannot be null"),
     ({"consumer": None}, "consumer: cannot be null"),
-    ({"consumer": "nobody"}, "consumer: no endpoint is or was named 'nobody'; there are "),
+    ({"consumer": "nobody"}, "consumer: no endpoint (nor a removed one) is named 'nobody'; there are "),
     ({"consumer": ["a", "b"]}, "consumer: Input should be a valid string"),
     ({"consumer": "a\0b"}, "consumer: must not hold a NUL character"),
     ({"consumer": ""}, "consumer: String should have at least 1 character"),

@@ -199,7 +199,7 @@ async def test_what_others_took_meanwhile_is_said(world: ConsoleWorld, browser: 
     await world.relay.sql("update deliveries set discarded_at = now() where id = (select id from deliveries limit 1)")
     page = await browser.post(REDRIVE, asked)
     assert "Done. 4 re-driven" in page.text
-    assert "1 that had been counted were not there any more" in page.text
+    assert "1 that had been counted were left out" in page.text
 
 
 async def test_of_very_many_the_count_goes_on_as_they_are_done(

@@ -302,3 +302,36 @@ async def test_a_token_that_was_left_alone_stays_through_a_mistake(world: Consol
     page = await browser.post(f"{PATH}/{endpoint['id']}/edit", fields_of(page) | {"burst": "3"})
     (row,) = await world.relay.sql("select url from endpoints")
     assert (page.status, row["url"]) == (303, URL + "?token=sesame")
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        {"url": "https://user:sesame@ledger.example/x"},
+        {"url": "https://sesame@ledger.example/x"},
+        {"url": "telegram://123:sesame"},
+        {"headers": "Cookie: sid=sesame"},
+        {"headers": "Authorization Bearer sesame"},
+        {"headers": "X-Key=sesame"},
+    ],
+)
+async def test_a_credential_in_the_wrong_place_is_not_shown_again(browser: Browser, fields: dict[str, str]) -> None:
+    await browser.get(NEW)
+    page = await browser.post(NEW, {"name": "ledger", "url": URL, "burst": "none"} | fields)
+    assert (page.status, "sesame" in page.markup) == (422, False)
+
+
+@pytest.mark.parametrize("url", ["telegram://@channel", "telegram://-100123", "https://ledger.example:8443/a@b"])
+async def test_a_url_without_a_credential_is_shown_again_as_it_was_typed(browser: Browser, url: str) -> None:
+    await browser.get(NEW)
+    assert fields_of(await browser.post(NEW, {"name": "ledger", "url": url, "burst": "none"}))["url"] == url
+
+
+@pytest.mark.parametrize("seconds", [1 / 30, 0.1 + 0.2, 2 / 3, 1.0])
+async def test_any_number_that_the_api_took_is_saved_as_it_is(
+    world: ConsoleWorld, browser: Browser, seconds: float
+) -> None:
+    endpoint = await world.relay.create(retry={"base_seconds": seconds}, rate_per_second=seconds)
+    assert (await edit(browser, endpoint)).status == 303
+    now = await shown(world, endpoint)
+    assert (now["retry"], now["rate_per_second"]) == ({"base_seconds": seconds}, seconds)

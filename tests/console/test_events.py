@@ -104,7 +104,7 @@ async def test_pages_lead_to_older_events_and_back_to_the_same_ones(world: Conso
         ("since", "yesterday", "an instant is written as"),
         ("until", "0000-13-99", "there is no such instant"),
         ("type", "a..b", "a pattern is an event type"),
-        ("consumer", "nobody", "no endpoint is or was named"),
+        ("consumer", "nobody", "no endpoint (nor a removed one) is named"),
         ("state", "ajar", "Input should be 'open' or 'closed'"),
         ("consumer", "a\0b", "must not hold a NUL"),
     ],

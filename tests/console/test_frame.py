@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import hashlib
 import re
 
@@ -113,3 +114,21 @@ def test_what_stands_in_a_url_is_no_notice(code: str | None) -> None:
 
 def test_each_notice_is_a_sentence() -> None:
     assert all(sentence.endswith(".") for sentence in NOTICES.values())
+
+
+async def test_the_root_leads_a_browser_to_the_console_and_nobody_else(browser: Browser) -> None:
+    assert (await browser.get("/")).status == 404
+    browser.headers = [("Accept", "text/html,*/*;q=0.8")]
+    assert (await browser.get("/")).location == "/console/"
+
+
+@pytest.mark.parametrize("path", ["/console/receipts/", "/console/endpoints/", "/console/events?event_id="])
+async def test_what_is_too_long_for_a_url_of_the_api_is_the_callers_fault(browser: Browser, path: str) -> None:
+    assert (await browser.get(path + "x" * 70_000)).status == 400
+
+
+@pytest.mark.parametrize("path", ["/console/overview/live", "/console/tail/live"])
+async def test_the_head_of_a_stream_ends(browser: Browser, path: str) -> None:
+    async with asyncio.timeout(30):
+        reply = await call(browser.app, "HEAD", path, headers=[("Host", browser.host)])
+    assert (reply.status, reply.headers["content-type"].partition(";")[0]) == (200, "text/event-stream")

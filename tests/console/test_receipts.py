@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import re
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from html import unescape
@@ -24,6 +24,7 @@ from relay.domain.outcome import OutcomeClass
 from relay.web.credentials import ANONYMOUS
 from tests.api.world import World
 from tests.console.test_dead_letters import kill
+from tests.console.test_endpoint_forms import fields_of
 from tests.console.world import Browser, ConsoleWorld, Page
 from tests.support.asgi import call, served
 from tests.support.world import real_ambient
@@ -154,7 +155,7 @@ async def test_an_ack_that_is_awaited_can_be_given_by_hand(world: ConsoleWorld, 
     assert f'href="{path(accepted)}/ack?consumer=ledger"' in page.markup
     asked = await browser.get(f"{path(accepted)}/ack?consumer=ledger")
     assert "as if its endpoint had said so itself" in asked.text
-    done = await browser.post(f"{path(accepted)}/ack", {"consumer": "ledger"})
+    done = await browser.post(f"{path(accepted)}/ack", fields_of(asked))
     assert (done.status, done.location) == (303, f"{path(accepted)}?said=acked")
     assert why(await browser.get(path(accepted))).startswith("It has arrived")
 
@@ -518,6 +519,30 @@ async def test_a_page_that_a_gateway_with_another_clock_made_is_told_of_the_end(
         client.stream("GET", live_url(page)) as stream,
     ):
         await told(follow(stream), "It has arrived")
+
+
+@pytest.mark.parametrize("owed", [buried, retried])
+@pytest.mark.parametrize(
+    "closing",
+    [
+        "held_until = now() + interval '1 hour', held_reason = 'retry_after'",
+        "breaker = 'open', cooldown_until = now() + interval '1 hour'",
+    ],
+)
+async def test_a_redrive_says_first_that_it_opens_no_gate(
+    world: ConsoleWorld, browser: Browser, owed: Callable[[World], Awaitable[Any]], closing: str
+) -> None:
+    accepted = await owed(world.relay)
+    assert "due at once" in (await browser.get(f"{path(accepted)}/redrive")).text
+    await world.relay.sql(f"update endpoint_state set {closing}")  # noqa: S608 - the test's own words
+    page = await browser.get(f"{path(accepted)}/redrive")
+    assert ("due at once" in page.text, "not before its lane opens" in page.text) == (False, True)
+
+
+async def test_behind_a_gate_the_sentence_still_says_what_failed(world: ConsoleWorld, browser: Browser) -> None:
+    accepted = await retried(world.relay)
+    await world.relay.sql("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'")
+    assert 'attempt 1 failed with "the answer was 503", and breaker holds it' in why(await browser.get(path(accepted)))
 
 
 async def test_what_a_discard_says_it_leaves_alone_it_does(

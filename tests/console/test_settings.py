@@ -321,6 +321,27 @@ async def test_a_form_of_one_tenant_does_nothing_in_another(world: ConsoleWorld,
     assert await world.relay.sql("select from keys where name = 'misplaced'") == []
 
 
+async def test_a_page_of_before_the_move_signs_out_all_the_same(world: ConsoleWorld, operator: Made) -> None:
+    browser = await signed_in(world, operator)
+    await world.relay.credentials.tenant("acct_acme")
+    before = browser.csrf
+    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
+    assert (await browser.post("/console/sign-out", csrf="0" * 32 + before[32:])).status == 403
+    assert (await browser.post("/console/sign-out", csrf=before)).status == 303
+    assert await world.relay.count("console_sessions") == 0
+
+
+async def test_whoever_removes_the_tenant_that_he_looks_at_is_in_his_own_again(
+    world: ConsoleWorld, operator: Made
+) -> None:
+    browser = await signed_in(world, operator)
+    await world.relay.credentials.tenant("acct_acme")
+    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
+    await browser.get(TENANTS)
+    removed = await browser.post(f"{TENANTS}/acct_acme/remove")
+    assert "The tenant is removed" in (await browser.get(removed.location)).text
+
+
 async def test_a_live_part_of_one_tenant_does_not_go_on_with_another(world: ConsoleWorld, operator: Made) -> None:
     browser = await signed_in(world, operator)
     await world.relay.credentials.tenant("acct_acme")

@@ -229,7 +229,7 @@ async def test_a_page_with_a_filter_is_told_of_what_fits_alone(world: ConsoleWor
 async def test_a_bad_filter_is_said_beside_its_field(browser: Browser) -> None:
     page = await browser.get(f"{PATH}?consumer=nobody")
     assert page.status == 400
-    assert "no endpoint is or was named" in page.text
+    assert "no endpoint (nor a removed one) is named" in page.text
     assert _LIVE.search(page.markup) is None
 
 
@@ -352,3 +352,14 @@ async def test_a_dear_look_rests(world: ConsoleWorld, summed_up: list[UUID], mon
     assert await feed.look() is None
     rested = 5.0
     assert await feed.look() is not None
+
+
+async def test_behind_a_gate_a_row_names_that_and_no_time(world: ConsoleWorld, browser: Browser) -> None:
+    """When it would be due says nothing of when it is sent."""
+    await world.relay.create(name="ledger")
+    await world.relay.post_event()
+    await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, delay_seconds=600.0)
+    assert "next attempt not before" in (await browser.get(PATH)).text
+    await world.relay.sql("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'")
+    page = await browser.get(PATH)
+    assert ("waits, breaker" in page.text, "next attempt" in page.text) == (True, False)

@@ -104,14 +104,14 @@ _RECEIPT = {
     "discarded": 0,
     "deliveries": [_DELIVERED],
     "timeline": [
-        {"boundary": "B1", "what": "checked", "at_ms": 0.2, "consumer": None},
-        {"boundary": "B1", "what": "receipt_assigned", "at_ms": 0.3, "consumer": None},
-        {"boundary": "B2", "what": "committed", "at_ms": 3.1, "consumer": None},
-        {"boundary": "B2", "what": "confirmed", "at_ms": 3.1, "consumer": None},
-        {"boundary": "B1", "what": "accepted", "at_ms": 3.1, "consumer": None},
-        {"boundary": "B3", "what": "routed", "at_ms": 3.1, "consumer": None},
-        {"boundary": "B4", "what": "acked", "at_ms": 44.0, "consumer": "ledger"},
-        {"boundary": "B4", "what": "closed", "at_ms": 44.0, "consumer": None},
+        {"boundary": "B1", "what": "checked", "at_ms": 0.2, "consumer": None, "delivery_id": None},
+        {"boundary": "B1", "what": "receipt_assigned", "at_ms": 0.3, "consumer": None, "delivery_id": None},
+        {"boundary": "B2", "what": "committed", "at_ms": 3.1, "consumer": None, "delivery_id": None},
+        {"boundary": "B2", "what": "confirmed", "at_ms": 3.1, "consumer": None, "delivery_id": None},
+        {"boundary": "B1", "what": "accepted", "at_ms": 3.1, "consumer": None, "delivery_id": None},
+        {"boundary": "B3", "what": "routed", "at_ms": 3.1, "consumer": None, "delivery_id": None},
+        {"boundary": "B4", "what": "acked", "at_ms": 44.0, "consumer": "ledger", "delivery_id": A_DELIVERY},
+        {"boundary": "B4", "what": "closed", "at_ms": 44.0, "consumer": None, "delivery_id": None},
     ],
 }
 

@@ -121,5 +121,5 @@ async def known_consumer(deps: ApiDeps, tenant: str, consumer: str | None) -> As
         more = ", and more at /v1/endpoints" if len(endpoints) > _CONSUMERS_NAMED else ""
         asked = ascii((consumer or "")[:_SHOWN_CHARACTERS])
         raise refuse(
-            ErrorCode.BAD_FILTER, f"consumer: no endpoint is or was named {asked}; there are {names}{more}"
+            ErrorCode.BAD_FILTER, f"consumer: no endpoint (nor a removed one) is named {asked}; there are {names}{more}"
         ) from None

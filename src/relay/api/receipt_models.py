@@ -69,6 +69,9 @@ class Moment(BaseModel):
     what: TimelineWhat
     at_ms: float
     consumer: str | None
+    delivery_id: DeliveryText | None = Field(
+        description="Beside `consumer`: a removed endpoint may have the same name."
+    )
 
 
 class ReceiptShown(BaseModel):

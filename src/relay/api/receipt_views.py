@@ -50,7 +50,7 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
         discarded=view.discarded,
         deliveries=[DeliveryShown(**_shared(each), attempts=each.attempts) for each in view.deliveries],
         timeline=[
-            Moment(boundary=entry.boundary, what=entry.what, at_ms=round(entry.at_ms, 3), consumer=entry.consumer)
+            _shown_moment(entry)
             for entry in receipt.timeline(view.received_at, _moments(view, confirmed_by_commit=confirmed_by_commit))
         ],
     )
@@ -119,6 +119,16 @@ def _shared(view: DeliveryView) -> dict[str, Any]:
     }
 
 
+def _shown_moment(entry: receipt.TimelineEntry) -> Moment:
+    return Moment(
+        boundary=entry.boundary,
+        what=entry.what,
+        at_ms=round(entry.at_ms, 3),
+        consumer=entry.consumer,
+        delivery_id=None if entry.delivery_id is None else str(entry.delivery_id),
+    )
+
+
 def _moments(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterator[receipt.Moment]:
     yield receipt.Moment(TimelineWhat.CHECKED, receipt.after(view.received_at, view.checked_us))
     yield receipt.Moment(TimelineWhat.RECEIPT_ASSIGNED, receipt.after(view.received_at, view.assigned_us))
@@ -132,14 +142,14 @@ def _moments(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterator[receip
     told = {ended.redriven_at for ended in view.past} | {view.routed_at}
     for delivery in view.deliveries:
         if view.routed_at is not None:
-            yield receipt.Moment(TimelineWhat.REDRIVEN, view.routed_at, delivery.consumer)
+            yield receipt.Moment(TimelineWhat.REDRIVEN, view.routed_at, delivery.consumer, delivery.id)
         # the one that began the present generation is told with the end of the one before
         if delivery.redriven_at is not None and delivery.redriven_at not in told:
-            yield receipt.Moment(TimelineWhat.REDRIVEN, delivery.redriven_at, delivery.consumer)
+            yield receipt.Moment(TimelineWhat.REDRIVEN, delivery.redriven_at, delivery.consumer, delivery.id)
         if delivery.acked_at is not None:
-            yield receipt.Moment(TimelineWhat.ACKED, delivery.acked_at, delivery.consumer)
+            yield receipt.Moment(TimelineWhat.ACKED, delivery.acked_at, delivery.consumer, delivery.id)
         if delivery.dead_at is not None:
-            yield receipt.Moment(TimelineWhat.DEAD_LETTERED, delivery.dead_at, delivery.consumer)
+            yield receipt.Moment(TimelineWhat.DEAD_LETTERED, delivery.dead_at, delivery.consumer, delivery.id)
     if view.closed_at is not None:
         yield receipt.Moment(TimelineWhat.CLOSED, view.closed_at)
 
@@ -150,10 +160,10 @@ def _past(view: ReceiptView) -> Iterator[receipt.Moment]:
     for ended in view.past:
         consumer = consumers[ended.delivery_id]
         if ended.dead_at is not None:
-            yield receipt.Moment(TimelineWhat.DEAD_LETTERED, ended.dead_at, consumer)
+            yield receipt.Moment(TimelineWhat.DEAD_LETTERED, ended.dead_at, consumer, ended.delivery_id)
         if ended.acked_at is not None:
-            yield receipt.Moment(TimelineWhat.ACKED, ended.acked_at, consumer)
-        yield receipt.Moment(TimelineWhat.REDRIVEN, ended.redriven_at, consumer)
+            yield receipt.Moment(TimelineWhat.ACKED, ended.acked_at, consumer, ended.delivery_id)
+        yield receipt.Moment(TimelineWhat.REDRIVEN, ended.redriven_at, consumer, ended.delivery_id)
 
 
 def _routing(view: ReceiptView) -> Iterator[receipt.Moment]:

@@ -25,6 +25,7 @@ _BASE = "http://relay.internal"
 """Stands in the request's url, and goes nowhere."""
 
 _NO_SUCH = Problem(ErrorCode.NOT_FOUND, "there is nothing of that name")
+_TOO_LONG = Problem(ErrorCode.MALFORMED, "no name, id or filter is that long")
 
 
 class ApiRefused(Exception):
@@ -117,7 +118,11 @@ class Api:
         if _leads_elsewhere(path):
             raise ApiRefused(_NO_SUCH.kind.status, _NO_SUCH.document())
         asked = {name: value for name, value in (query or {}).items() if value}
-        request = httpx.Request(method, _BASE + path, params=asked or None, json=body, content=content, headers=headers)
+        try:
+            url = httpx.URL(_BASE + path, params=asked or None)
+        except httpx.InvalidURL:
+            raise ApiRefused(_TOO_LONG.kind.status, _TOO_LONG.document()) from None
+        request = httpx.Request(method, url, json=body, content=content, headers=headers)
         answer = await self._transport.handle_async_request(request)
         await answer.aread()
         return answer

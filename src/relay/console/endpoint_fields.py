@@ -28,7 +28,11 @@ DEFAULT, OWN = "", "own"
 AGAIN = f"{HIDDEN}type-again{HIDDEN}"
 """Stands in a url for what was typed and is not shown again. Stars alone would pass for the url that is stored."""
 
-_NUMBER = re.compile(r"-?\d{1,15}(?:\.\d{1,15})?", re.ASCII)
+_BEFORE_THE_HOST = re.compile(r"(?<=://)[^/?#]*(?=@[^/?#])(?<!://)|(?<=^telegram://)[^/?#]*:.*")
+"""A user and a password, and a bot's token where its chat belongs. Such urls are refused."""
+
+_NAME = re.compile(r"[\s=]")
+_NUMBER = re.compile(r"-?\d{1,15}(?:\.\d{1,20})?(?:e-\d{1,3})?", re.ASCII)
 
 
 def filled(endpoint: Json) -> dict[str, str]:
@@ -54,18 +58,25 @@ def typed(form: Form) -> dict[str, str]:
 
 
 def _url_again(url: str) -> str:
-    shown = display_url(url)
+    shown = display_url(_BEFORE_THE_HOST.sub(HIDDEN, url))
     return url if shown == url else shown.replace(HIDDEN, AGAIN)
 
 
 def _without_credentials(form: Form) -> Iterator[str]:
     for line in _lines(form, "headers"):
         name, colon, value = (part.strip() for part in line.partition(":"))
-        if colon and value != HIDDEN and shown_headers({name: value})[name] != value:
+        if not colon:
+            yield _first_word(line)
+        elif value != HIDDEN and shown_headers({name: value})[name] != value:
             # without its colon it is refused if nobody types the value again
             yield name
         else:
             yield line
+
+
+def _first_word(line: str) -> str:
+    """Of a header without its colon: what follows the name is its value."""
+    return _NAME.split(line, maxsplit=1)[0][:64]
 
 
 def new_body(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
@@ -133,7 +144,7 @@ def _headers(form: Form) -> tuple[dict[str, str], dict[str, str]]:
     for line in _lines(form, "headers"):
         name, colon, value = (part.strip() for part in line.partition(":"))
         if not colon:
-            faults.append(f"{name[:64]} has no value: a line is a name, a colon and a value")
+            faults.append(f"{_first_word(line)} has no value: a line is a name, a colon and a value")
         elif name in headers:
             faults.append(f"{name[:64]} is given twice")
         headers[name] = value
@@ -152,11 +163,11 @@ def _number(text: str) -> float | int | str:
     """The number that is written; what is none stays text, and the API says what it should be."""
     if not _NUMBER.fullmatch(text):
         return text
-    return float(text) if "." in text else int(text)
+    return float(text) if not text.lstrip("-").isdigit() else int(text)
 
 
 def _written(value: float | None) -> str:
-    return "" if value is None else f"{value:.15g}"
+    return "" if value is None else repr(value).removesuffix(".0")
 
 
 def told(wrong: Mapping[str, str]) -> dict[str, str]:

@@ -227,7 +227,9 @@ def breaker_words(breaker: Json) -> str:
     """What the breaker says, as a sentence."""
     failed = breaker["failures"]
     if breaker["state"] == "open":
-        return "Open: attempts failed in a row (no answer, or 5xx), so nothing is sent until a probe is answered."
+        return (
+            "Open: attempts failed in a row (no answer, or 5xx), so nothing is sent until a probe gets another answer."
+        )
     if breaker["state"] == "half_open":
         return "Half open: one delivery is under way to see whether the endpoint answers again."
     if not failed:

@@ -37,15 +37,16 @@ class Line:
     `read_at` is by the monotonic clock: of two lines of one event, the later is true.
     """
 
-    def __init__(self, arrival: Arrival, became: Became, read_at: float) -> None:
+    def __init__(self, arrival: Arrival, became: Became, gates: frozenset[str], read_at: float) -> None:
         self.arrival = arrival
         self.became = became
+        self.gates = gates
         self.read_at = read_at
 
     @cached_property
     def row(self) -> Row:
         """It as a row."""
-        return row_of(self.arrival, self.became)
+        return row_of(self.arrival, self.became, self.gates)
 
     @cached_property
     def markup(self) -> str:
@@ -139,14 +140,19 @@ class Following:
         """These events as they stand now, in their order and by their numbers."""
         at = self._ambient.monotonic()
         became = await self._tail.became(self._tenant, [each.receipt_id for each in arrivals])
-        return {each.number: Line(each, became[each.receipt_id], at) for each in arrivals if each.receipt_id in became}
+        gates = await self._tail.gates(self._tenant, [key for key, each in became.items() if each.outcome is None])
+        return {
+            each.number: Line(each, became[each.receipt_id], frozenset(gates.get(each.receipt_id, ())), at)
+            for each in arrivals
+            if each.receipt_id in became
+        }
 
     async def _take(self, found: Followed) -> Seen | None:
         now, since, new = self._ambient.now(), self._at, self._wanted.among(found)
         numbers = (*self._numbers, *(each.number for each in new))[-MOST_EVENTS:]
         kept = {number: self._lines[number] for number in numbers[-ON_PAGE:] if number in self._lines}
         read = await self.lines([*(line.arrival for line in kept.values() if line.is_watched(now)), *new[-ON_PAGE:]])
-        news = {n: line for n, line in read.items() if n not in kept or line.became != kept[n].became}
+        news = {n: line for n, line in read.items() if n not in kept or line.row != kept[n].row}
         self._numbers, self._lines, self._at = numbers, kept | news, found.place.number
         if since == self._at and not news:
             return None

@@ -30,7 +30,7 @@ NOTICES: Mapping[str, str] = {
     "tenant_changed": "The tenant is changed.",
     "tenant_removed": "The tenant is removed. Its events stay as long as any.",
     "schema_put": "The schema is in the catalogue: events of its type are checked from now on.",
-    "redriven": "The event is sent again, in the next generation.",
+    "redriven": "The event is due again: it goes out as soon as its lanes are open.",
     "nothing_redriven": "Nothing was left to send again.",
     "discarded": "The dead letters are given up: they are not sent any more.",
     "nothing_discarded": "Nothing was given up: what the page had named was re-driven, acked or given up meanwhile.",

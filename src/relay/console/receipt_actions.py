@@ -17,7 +17,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.events import receipt_url
-from relay.console.receipt_look import path_of, require_consumer
+from relay.console.receipt_look import endpoints_among, path_of, require_consumer
 from relay.console.receipt_view import can_redrive, redrive_button
 from relay.console.receipts import PATH
 from relay.console.sessions import new_token
@@ -25,12 +25,16 @@ from relay.console.visits import Visit, visited
 from relay.domain.credentials import Scope
 from relay.web.credentials import require
 from relay.web.story.boundaries import has_no_endpoint, is_dead
+from relay.web.story.gates import gate_words
 
 Json = Mapping[str, Any]
 
 MOST_NAMED = 50
 """Consumers that a page names; of more the rest is counted."""
 
+
+_LASTING = ("breaker", "retry_after")
+"""The gates that stay closed for longer than somebody watches."""
 
 _DISCARD = "/v1/dead-letters/discard"
 _MOST_DISCARDED = 10_000
@@ -56,12 +60,14 @@ class Plan:
     more_leaving: int
 
 
-def redrive_plan(receipt: Json, consumer: str | None) -> Plan:
-    """What a re-drive does to each delivery as it stands now."""
+def redrive_plan(receipt: Json, consumer: str | None, gates: Mapping[str, str | None]) -> Plan:
+    """What a re-drive does to each delivery as it stands now; `gates` are what closes the lanes of dead letters."""
     doing, leaving = [], []
     for each in receipt["deliveries"]:
         if consumer in (None, each["consumer"]) and can_redrive(each):
-            doing.append(Named(each["consumer"], each["id"], _again(each)))
+            doing.append(
+                Named(each["consumer"], each["id"], _again(each, gates.get(each["endpoint_id"], each["waiting_for"])))
+            )
         else:
             leaving.append(Named(each["consumer"], each["id"], _left(each, consumer)))
     return _plan(doing, leaving)
@@ -76,10 +82,18 @@ def _plan(doing: list[Named], leaving: list[Named]) -> Plan:
     )
 
 
-def _again(delivery: Json) -> str:
+def _when(delivery: Json, gate: str | None) -> str:
+    """When it goes out: a re-drive opens no gate."""
     state = delivery["endpoint_state"]
-    when = "due at once" if state == "active" else f"held until its endpoint, which is {state}, is resumed"
-    now = f"generation {delivery['generation'] + 1}, {when}"
+    if state != "active":
+        return f"held until its endpoint, which is {state}, is resumed"
+    if gate in _LASTING:
+        return f"not before its lane opens ({gate_words(gate)}); Resume on the endpoint's page opens it at once"
+    return "due at once"
+
+
+def _again(delivery: Json, gate: str | None) -> str:
+    now = f"generation {delivery['generation'] + 1}, {_when(delivery, gate)}"
     if delivery["status"] == "dead":
         given_up = "given up before" if delivery["discarded_at"] else f"dead letter: {delivery['reason']}"
         return f"{given_up}; {now}"
@@ -110,8 +124,15 @@ async def ask_redrive(visit: Visit) -> Response:
         title=redrive_button(consumer),
         action="redrive",
         button=redrive_button(consumer),
-        plan=redrive_plan(receipt, consumer),
+        plan=redrive_plan(receipt, consumer, await _gates(visit, receipt, consumer)),
     )
+
+
+async def _gates(visit: Visit, receipt: Json, consumer: str | None) -> dict[str, str | None]:
+    """What closes the lanes of the first dead letters, by their endpoints: only what is pending says so itself."""
+    meant = [each for each in receipt["deliveries"] if consumer in (None, each["consumer"])]
+    dead = [each["endpoint_id"] for each in meant if each["status"] == "dead" and can_redrive(each)]
+    return {name: each["closed_by"] for name, each in (await endpoints_among(visit.api, dead)).items()}
 
 
 async def redrive(visit: Visit) -> Response:
@@ -129,10 +150,15 @@ def discard_plan(receipt: Json, consumer: str | None) -> Plan:
     doing, leaving = [], []
     for each in receipt["deliveries"]:
         if consumer in (None, each["consumer"]) and is_dead(each):
-            doing.append(Named(each["consumer"], each["id"], f"dead letter: {each['reason']}"))
+            doing.append(Named(each["consumer"], each["id"], _given_up(each)))
         else:
             leaving.append(Named(each["consumer"], each["id"], _kept(each, consumer)))
     return _plan(doing, leaving)
+
+
+def _given_up(delivery: Json) -> str:
+    for_good = "; for good, since its endpoint was removed" if has_no_endpoint(delivery) else ""
+    return f"dead letter: {delivery['reason']}{for_good}"
 
 
 def _kept(delivery: Json, consumer: str | None) -> str:
@@ -176,9 +202,11 @@ async def ask_ack(visit: Visit) -> Response:
     """Say what an ack will do."""
     require(visit.caller, Scope.INGEST)
     receipt, consumer = await _asked(visit)
+    # a removed endpoint may have had the name before
+    meant = sorted((each for each in receipt["deliveries"] if each["consumer"] == consumer), key=has_no_endpoint)[:1]
     doing, leaving = [], []
     for each in receipt["deliveries"]:
-        if consumer == each["consumer"] and each["status"] != "delivered":
+        if each in meant and each["status"] != "delivered":
             doing.append(Named(each["consumer"], each["id"], "acked by hand, and sent no more"))
         else:
             said = "has acked" if each["status"] == "delivered" else "not meant"
@@ -191,7 +219,7 @@ async def ask_ack(visit: Visit) -> Response:
 async def ack(visit: Visit) -> Response:
     """Ack it."""
     receipt_id = visit.request.path_params["id"]
-    await visit.api.post(f"{path_of(receipt_id)}/acks", {"consumer": visit.form.text("consumer")})
+    await visit.api.post(f"{path_of(receipt_id)}/acks", {"delivery_id": visit.form.text("delivery_id")})
     return visit.say(receipt_url(receipt_id), "acked")
 
 

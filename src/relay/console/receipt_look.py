@@ -7,7 +7,7 @@ number of things, however many consumers there are; a receipt of which nothing c
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 from urllib.parse import quote
@@ -110,15 +110,20 @@ async def look(api: Api, receipt_id: str, selection: Selection) -> Seen:
 
 async def _closer(api: Api, receipt: Json, selection: Selection) -> Seen:
     lanes = selection.page(receipt)[:MOST_LANES]
-    held = dict.fromkeys(each["endpoint_id"] for each in selection.of(receipt) if each["waiting_for"] == PAUSED)
-    names = list(held)[:MOST_ENDPOINTS]
+    held = [each["endpoint_id"] for each in selection.of(receipt) if each["waiting_for"] == PAUSED]
     deliveries = await asyncio.gather(*(_found(api, f"/v1/deliveries/{quote(each['id'])}") for each in lanes))
-    endpoints = await asyncio.gather(*(_found(api, f"/v1/endpoints/{quote(each)}") for each in names))
     return Seen(
         receipt,
         {each["id"]: found["attempts"] for each, found in zip(lanes, deliveries, strict=True) if found is not None},
-        {name: found for name, found in zip(names, endpoints, strict=True) if found is not None},
+        await endpoints_among(api, held),
     )
+
+
+async def endpoints_among(api: Api, endpoint_ids: Iterable[str]) -> dict[str, Json]:
+    """The first `MOST_ENDPOINTS` of these by their ids, as far as they are still there. Raises `ApiRefused`."""
+    first = list(dict.fromkeys(endpoint_ids))[:MOST_ENDPOINTS]
+    endpoints = await asyncio.gather(*(_found(api, f"/v1/endpoints/{quote(each)}") for each in first))
+    return {name: found for name, found in zip(first, endpoints, strict=True) if found is not None}
 
 
 async def _found(api: Api, path: str) -> Json | None:

@@ -183,9 +183,9 @@ def story(seen: Seen, selection: Selection, now: datetime) -> StoryView:
     received_at = read_instant(receipt["received_at"])
     chosen = selection.page(receipt)
     laned = [each for each in chosen if each["id"] in seen.attempts]
-    acked = {each["consumer"]: f"+{span(each['at_ms'])}" for each in receipt["timeline"] if each["what"] == "acked"}
+    acked = {each["delivery_id"]: f"+{span(each['at_ms'])}" for each in receipt["timeline"] if each["what"] == "acked"}
     told = [
-        Told(each, steps(receipt, each, seen.attempts[each["id"]], now), standing(each, acked.get(each["consumer"])))
+        Told(each, steps(receipt, each, seen.attempts[each["id"]], now), standing(each, acked.get(each["id"])))
         for each in laned
     ]
     drawing = draw(receipt, told, between(received_at, now))
@@ -204,7 +204,7 @@ def story(seen: Seen, selection: Selection, now: datetime) -> StoryView:
         moments=tuple(moments[:MOST_MOMENTS]),
         moments_left_out=max(len(moments) - MOST_MOMENTS, 0),
         ways=tuple(_ways(receipt, selection, url)),
-        consumers=tuple(_consumer(each, acked.get(each["consumer"]), url) for each in chosen),
+        consumers=tuple(_consumer(each, acked.get(each["id"]), url) for each in chosen),
         consumer=selection.consumer,
         newer=_place(url, selection, selection.start - ROWS) if selection.start else None,
         older=_place(url, selection, selection.start + ROWS) if selection.start + ROWS < total else None,

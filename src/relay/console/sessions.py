@@ -29,6 +29,8 @@ SESSION_SECONDS = 12 * 3600.0
 
 _ENTROPY_BYTES = 32
 _FORM = "relay console form"
+_HALF = 32
+"""Digits of a form's token that say for which browser it was made; as many more say for which tenant."""
 
 NO_KEY = "that is no key: one begins with rlk_, and is shown once, when it is made"
 
@@ -55,7 +57,10 @@ class Visitor:
         """What forms bear that are made for this browser, and for the tenant that it looks at: what is asked in one
         tenant is not done in another, wherever the session has gone since."""
         tenant = "" if self.caller is None else self.caller.tenant
-        return hmac.new(self.token.encode(), f"{_FORM}:{tenant}".encode(), hashlib.sha256).hexdigest()
+        return self._half(_FORM) + self._half(f"{_FORM}:{tenant}")
+
+    def _half(self, of: str) -> str:
+        return hmac.new(self.token.encode(), of.encode(), hashlib.sha256).hexdigest()[:_HALF]
 
 
 async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
@@ -125,9 +130,9 @@ def is_https(request: Request) -> bool:
     return request.url.scheme == "https" or request.headers.get("x-forwarded-proto") == "https"
 
 
-def require_own_form(request: Request, visitor: Visitor, given: str) -> None:
+def require_own_form(request: Request, visitor: Visitor, given: str, *, in_any_tenant: bool = False) -> None:
     """Raises `NotOurForm` unless a form was made for this browser and sent from a page of this origin."""
-    if not is_of_own_page(dict(request.headers.raw)) or not hmac.compare_digest(
-        given.encode(), visitor.form_token.encode()
-    ):
+    part = slice(_HALF if in_any_tenant else None)
+    is_ours = hmac.compare_digest(given[part].encode(), visitor.form_token[part].encode())
+    if not (is_ours and is_of_own_page(dict(request.headers.raw))):
         raise NotOurForm

@@ -94,5 +94,5 @@ async def sign_out(visit: Visit) -> Response:
 routes = [
     Route(SIGN_IN, guarded(show_sign_in), methods=["GET"]),
     Route(SIGN_IN, guarded(sign_in), methods=["POST"]),
-    Route(SIGN_OUT, visited(sign_out), methods=["POST"]),
+    Route(SIGN_OUT, visited(sign_out, in_any_tenant=True), methods=["POST"]),
 ]

@@ -13,6 +13,7 @@ from relay.console.events import OUTCOMES, State
 from relay.domain import ids
 from relay.domain.envelope import JournalPosition
 from relay.store.tail import Arrival, Became
+from relay.web.story.gates import PAUSED
 
 _LONGEST = 160
 
@@ -28,11 +29,12 @@ class Row:
     source: str
     payload_bytes: int
     became: Became
+    gates: frozenset[str]
 
     @property
     def state(self) -> State:
         """How it stands."""
-        return state_of(self.became)
+        return state_of(self.became, self.gates)
 
     @property
     def acked(self) -> str:
@@ -47,12 +49,12 @@ class Row:
 
     @property
     def next_at(self) -> str | None:
-        """When an attempt is due again."""
+        """When an attempt is due again. Behind a gate that says nothing: the receipt tells when that opens."""
         at = self.became.next_at
-        return at.isoformat() if at and self.became.outcome is None else None
+        return at.isoformat() if at and self.became.outcome is None and not self.gates else None
 
 
-def row_of(arrival: Arrival, became: Became) -> Row:
+def row_of(arrival: Arrival, became: Became, gates: frozenset[str]) -> Row:
     """A row out of the journal."""
     return Row(
         arrival.number,
@@ -62,6 +64,7 @@ def row_of(arrival: Arrival, became: Became) -> Row:
         arrival.source,
         arrival.payload_bytes,
         became,
+        gates,
     )
 
 
@@ -78,7 +81,7 @@ def arrival_of(receipt: Json) -> Arrival:
     )
 
 
-def state_of(became: Became) -> State:
+def state_of(became: Became, gates: frozenset[str]) -> State:
     """How an event stands: as it closed, or what its openness is about."""
     if became.outcome is not None:
         return OUTCOMES[became.outcome]
@@ -86,6 +89,8 @@ def state_of(became: Became) -> State:
         return State("✗ no endpoint wanted it", "bad")
     if became.dead:
         return State(f"✗ {became.dead} dead letter{'s' if became.dead > 1 else ''}", "bad")
+    if gates:
+        return State("‖ paused" if PAUSED in gates else f"… waits, {min(gates)}", "warn")
     if became.retrying:
         return State("… retrying", "warn")
     return State("… received, waits for an ack" if became.received else "… pending", "wait")

@@ -68,6 +68,9 @@ async def remove_tenant(visit: Visit) -> Response:
         await visit.api.delete(f"/v1/tenants/{_id(visit)}")
     except ApiRefused as refused:
         return await _tenants(visit, faults_of(refused, ()))
+    if visit.request.path_params["id"] == visit.caller.tenant:
+        # a session that looks at what is not there would be none any more
+        await visit.deps.sessions.move(visit.visitor.token, None)
     return visit.say(TENANTS, "tenant_removed")
 
 

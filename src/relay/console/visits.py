@@ -130,6 +130,8 @@ class Visit:
 
     def stream(self, key: Hashable, look: Look, *, every: float, write: Callable[[Any], Iterable[Event]]) -> Response:
         """Server-sent events for as long as the session holds, see `Feeds.stream`; the key is within the tenant."""
+        if self.request.method == "HEAD":
+            return over()  # nobody would hear the stream, and it would hold the connection
         feeds: Feeds = self.request.app.state.feeds
 
         async def still_holds() -> bool:
@@ -198,11 +200,12 @@ def guarded(endpoint: Endpoint) -> Endpoint:
     return safe
 
 
-def visited(handler: Handler, *knows: str, is_page: bool = True) -> Endpoint:
+def visited(handler: Handler, *knows: str, is_page: bool = True, in_any_tenant: bool = False) -> Endpoint:
     """A route's endpoint out of a handler: for whoever is signed in, with the form that came, trouble as a page.
 
     `knows` are the parameters of its url: any other is refused, and one that comes twice, so that nothing in a url is
-    passed over. Where there is no page nothing is to be known.
+    passed over. Where there is no page nothing is to be known. What is the same `in_any_tenant` takes a form that was
+    made while the session looked at another one.
     """
 
     async def endpoint(request: Request) -> Response:
@@ -216,7 +219,7 @@ def visited(handler: Handler, *knows: str, is_page: bool = True) -> Endpoint:
         visit = Visit(request, deps, visitor, visitor.caller, Api(deps.api, visitor.caller), Form({}))
         if request.method not in {"GET", "HEAD"}:
             form = await read_form(request)
-            require_own_form(request, visitor, form.text("csrf"))
+            require_own_form(request, visitor, form.text("csrf"), in_any_tenant=in_any_tenant)
             visit = Visit(request, deps, visitor, visit.caller, visit.api, form)
         try:
             if is_page:

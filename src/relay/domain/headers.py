@@ -32,7 +32,7 @@ RESERVED_PREFIXES = ("ce-", "content-", "proxy-", "relay-", "webhook-", "x-githu
 HIDDEN = "***"
 """What is shown for a value that may be a credential; written back, it stands for the value that is there."""
 
-_CREDENTIAL = re.compile("auth|credential|key|pass|secret|session|sign|token", re.IGNORECASE)
+_CREDENTIAL = re.compile("auth|cookie|credential|key|pass|secret|session|sign|token", re.IGNORECASE)
 _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]{1,256}")
 # RFC 9110, 5.5 without obs-text: non-ASCII bytes have no agreed meaning, and not every client can send them.
 _VALUE = re.compile(r"(?:[!-~](?:[ \t!-~]*[!-~])?)?")

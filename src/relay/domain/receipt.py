@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from enum import StrEnum
+from uuid import UUID
 
 
 class ReceiptOutcome(StrEnum):
@@ -90,6 +91,7 @@ class Moment:
     what: TimelineWhat
     at: datetime
     consumer: str | None = None
+    delivery_id: UUID | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,6 +102,7 @@ class TimelineEntry:
     what: TimelineWhat
     at_ms: float
     consumer: str | None = None
+    delivery_id: UUID | None = None
 
 
 def after(received_at: datetime, microseconds: int) -> datetime:
@@ -119,7 +122,9 @@ def timeline(received_at: datetime, moments: Iterable[Moment]) -> tuple[Timeline
     latest = 0.0
     for moment in ordered:
         latest = max(latest, (moment.at - received_at) / timedelta(milliseconds=1))
-        entries.append(TimelineEntry(BOUNDARY_OF[moment.what], moment.what, latest, moment.consumer))
+        entries.append(
+            TimelineEntry(BOUNDARY_OF[moment.what], moment.what, latest, moment.consumer, moment.delivery_id)
+        )
     return tuple(entries)
 
 

@@ -73,5 +73,5 @@ async def endpoints_of(connection: Connection, tenant: str, consumer: str | None
         return None
     rows = await connection.fetch(statements.text("endpoints_named"), tenant, consumer, MOST_OF_A_NAME)
     if not rows:
-        raise UnknownConsumer(f"no endpoint is or was named {consumer}")
+        raise UnknownConsumer(f"no endpoint (nor a removed one) is named {consumer}")
     return [row[0] for row in rows]

@@ -87,10 +87,10 @@ begin
         ) d
         union
         -- a name may have been another endpoint's before, which was removed
-        select o.place::integer, d.id
+        (select distinct on (o.place) o.place::integer, d.id
         from unnest(p_tenant, p_receipt, p_consumer) with ordinality as o (tenant, receipt, consumer, place)
         cross join lateral (
-            select e0.id from endpoints e0 where e0.tenant = o.tenant and e0.name = o.consumer offset 0
+            select e0.id, e0.removed_at from endpoints e0 where e0.tenant = o.tenant and e0.name = o.consumer offset 0
         ) e
         cross join unnest('{pending,in_flight,delivered,dead}'::delivery_status[]) as s (status)
         cross join lateral (
@@ -100,6 +100,7 @@ begin
                             and overlay(o.receipt::text placing 'ffffffff' from 29)::uuid
             offset 0
         ) d
+        order by o.place, e.removed_at desc nulls first, e.id desc)
     ) w;
     if wanted is null then
         return;

@@ -9,6 +9,8 @@ from __future__ import annotations
 import logging
 from collections.abc import Mapping
 
+from starlette.datastructures import Headers
+from starlette.responses import RedirectResponse
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from relay.web.exchange import Disconnected, Intake, send_answer
@@ -30,13 +32,23 @@ def by_path(exact: Mapping[str, ASGIApp], otherwise: ASGIApp) -> ASGIApp:
 
 
 def beneath(prefix: str, inside: ASGIApp, otherwise: ASGIApp) -> ASGIApp:
-    """One application of two: requests for the path and what lies beneath it go `inside`, everything else elsewhere."""
+    """One application of two: requests for the path and what lies beneath it go `inside`, everything else elsewhere.
+
+    A person who opens the root in a browser is led to the path.
+    """
 
     async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
+        if scope["type"] == "http" and _is_a_person_at_the_root(scope):
+            await RedirectResponse(f"{prefix}/", 303, {"vary": "accept"})(scope, receive, send)
+            return
         is_inside = scope["type"] == "http" and f"{scope['path']}/".startswith(f"{prefix}/")
         await (inside if is_inside else otherwise)(scope, receive, send)
 
     return dispatch
+
+
+def _is_a_person_at_the_root(scope: Scope) -> bool:
+    return scope["path"] == "/" and scope["method"] == "GET" and "text/html" in Headers(scope=scope).get("accept", "")
 
 
 class Guard:

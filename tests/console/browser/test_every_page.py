@@ -60,12 +60,13 @@ async def test_a_page_is_for_everybody(visitor: Visitor, axe_script: str, patter
         await axe(page, axe_script)
 
 
-@pytest.mark.parametrize("path", [path for path, _ in NAVIGATION])
-async def test_no_column_of_a_list_is_out_of_sight_on_a_laptop(visitor: Visitor, path: str) -> None:
-    _, page = await visitor.signed_in({"viewport": LAPTOP})
-    await page.goto(path)
-    hidden = await page.locator(".scroll").evaluate_all("all => all.map(each => each.scrollWidth - each.clientWidth)")
-    assert not any(hidden)
+@pytest.mark.parametrize("screen", [LAPTOP, PHONE], ids=["laptop", "phone"])
+async def test_no_column_of_a_list_is_out_of_sight(visitor: Visitor, screen: ViewportSize) -> None:
+    _, page = await visitor.signed_in({"viewport": screen})
+    for path, _ in NAVIGATION:
+        await page.goto(path)
+        boxes = page.locator(".scroll")
+        assert not any(await boxes.evaluate_all("all => all.map(each => each.scrollWidth - each.clientWidth)")), path
 
 
 async def test_signing_in_is_for_everybody(visitor: Visitor, axe_script: str) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from urllib.parse import urljoin
 
 from playwright.async_api import expect
@@ -26,11 +27,23 @@ async def test_a_receipt_is_sent_again_in_two_clicks_and_its_page_follows_by_its
     await other.get_by_role("link", name="Re-drive", exact=True).click()
     await expect(other.locator("p.why")).to_contain_text("routed by the rules in force now")
     await other.get_by_role("button", name="Re-drive").click()
-    await expect(other.get_by_role("status").first).to_contain_text("sent again")
+    await expect(other.get_by_role("status").first).to_contain_text("due again")
 
     await expect(page.locator("p.why")).to_contain_text("It has arrived after a re-drive", timeout=30_000)
     await expect(page.get_by_role("region", name="Timeline")).to_be_visible()  # it was unfolded before
     await expect(page.locator("svg .sign.acked")).to_have_count(2)  # the lane's, and the legend's
+
+
+async def test_the_time_until_the_next_attempt_runs_down_by_itself_whatever_the_browsers_clock_says(
+    visitor: Visitor,
+) -> None:
+    _, page = await visitor.signed_in()
+    await page.clock.install(time="2001-01-01T00:00:00Z")
+    await page.route("**/live?*", lambda _: None)  # nothing is told anew
+    await page.goto(f"/console/receipts/{visitor.relay.receipts['retried']}")
+    await expect(page.locator("p.why")).to_contain_text(re.compile(r"UTC, in \d\d\.\d min"))
+    await page.clock.fast_forward("02:00:00")
+    await expect(page.locator("p.why")).to_contain_text("UTC, now")
 
 
 async def test_the_line_is_told_to_who_does_not_see_it(visitor: Visitor) -> None:

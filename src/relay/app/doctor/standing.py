@@ -40,7 +40,7 @@ async def examine_standing(database: Database, windows: Windows) -> Findings:
     if breakers:
         names = ", ".join(breakers[:MOST]) + (", …" if len(breakers) > MOST else "")
         notes.append(
-            warning("breakers", f"open, as nothing answers, for {names}: `relay endpoints show` says until when")
+            warning("breakers", f"open, as attempts kept failing, for {names}: `relay endpoints show` says until when")
         )
     if dead:
         notes.append(warning("dead letters", f"{dead} wait for a person: `relay dlq list` shows them"))

@@ -116,6 +116,29 @@ if (stopLink) {
   });
 }
 
+// A receipt is told anew only when something of it changes, so the time until its next attempt is counted down here: from
+// the moment that the sentence is of, by a stopwatch, since this machine's clock may be anywhere.
+const AHEAD = /attempt is at (\S+) (\S+) UTC, (?:in [\d.]+ \w+|now)/g;
+const UNITS = [[86400, "d"], [3600, "h"], [60, "min"]];
+const inHowLong = (seconds) => {
+  const [unit, name] = UNITS.find(([each]) => seconds >= 2 * each) ?? [1, "s"];
+  return seconds <= 0 ? "now" : `in ${(seconds / unit).toFixed(unit === 1 ? 0 : 1)} ${name}`;
+};
+const shownAt = new WeakMap();
+const countDown = () => {
+  const why = document.querySelector(".why[data-as-of]");
+  if (!shownAt.has(why)) shownAt.set(why, performance.now());
+  const now = Date.parse(why.dataset.asOf) + performance.now() - shownAt.get(why);
+  const said = why.textContent.replace(AHEAD, (_, day, time) =>
+    `attempt is at ${day} ${time} UTC, ${inHowLong((Date.parse(`${day}T${time}Z`) - now) / 1000)}`);
+  // whoever is copying it keeps what he has marked
+  if (said !== why.textContent && !getSelection().containsNode(why, true)) why.textContent = said;
+};
+if (document.querySelector(".live-part .why[data-as-of]")) {
+  countDown();
+  setInterval(countDown, 1000);
+}
+
 // A part that is made anew by itself: what was unfolded stays so, boxes stay where they were scrolled to, and whoever is
 // in it by keyboard stays where he was.
 const nameOf = (each) => each.dataset.key ?? each.getAttribute("href") ?? each.getAttribute("aria-label");
@@ -149,7 +172,7 @@ if (shown && arriving && pause) {
   // events, not rows: one row may stand for many, and rows that are held back are trimmed too
   const counted = new WeakSet();
   const say = () => paused ? `paused, ${held} new` : since ? `${since} new` : "";
-  // seen at once, and said to whoever listens every ten seconds at most
+  // said to whoever listens every ten seconds at most; whoever looks sees the rows, or while paused their number
   const tell = () => {
     timer = 0;
     next = Date.now() + 10000;
@@ -171,7 +194,7 @@ if (shown && arriving && pause) {
       trim(shown);
       document.getElementById("none-yet").hidden = true;
     }
-    count.textContent = say();
+    count.textContent = paused ? say() : "";
     if (!timer && (since || paused)) timer = setTimeout(tell, Math.max(0, next - Date.now()));
   };
   pause.parentElement.hidden = false;

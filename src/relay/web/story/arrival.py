@@ -114,7 +114,8 @@ def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: da
         case "pending", None:
             return f"it is due; {next_attempt(delivery, now)}"
         case "pending", gate:
-            return f"{gate} holds it ({gate_words(gate)}); {next_attempt(delivery, now)}"
+            before = f"{failed}, and " if failed else ""
+            return f"{before}{gate} holds it ({gate_words(gate)}); {next_attempt(delivery, now)}"
         case _, "ack":
             return (
                 "its receiver took it and has not acked it yet, and it is sent again if no ack comes in time;"

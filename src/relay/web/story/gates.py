@@ -12,7 +12,7 @@ PAUSED = "paused"
 """What a delivery waits for whose endpoint a person has paused, or its own answer has disabled."""
 
 GATES = {
-    "breaker": "attempts kept failing, so its breaker is open until a probe is answered",
+    "breaker": "attempts kept failing, so its breaker is open until a probe gets through",
     "rate_limit": "its rate_per_second and burst are used up",
     "retry_after": "its receiver asked for a pause",
     "endpoint_concurrency": "its max_in_flight requests are under way",

@@ -144,13 +144,18 @@ def _is_cut_by(step: Step, moment: Step) -> bool:
     return over < CLOCKS_DISAGREE_MS or (moment.mark is Mark.DEAD and step.mark is Mark.FAILED)
 
 
+def _is_about(entry: Json, delivery: Json) -> bool:
+    """Whether a line of the timeline is this delivery's. A gateway of the version before names the consumer alone."""
+    return entry["consumer"] == delivery["consumer"] and entry.get("delivery_id") in (None, delivery["id"])
+
+
 def _moments(receipt: Json, delivery: Json) -> Iterator[tuple[int, Step]]:
     """Acks, dead letters and re-drives, which are on record with the receipt, each with the generation that it ends or
     begins."""
     generation = 0
     for entry in receipt["timeline"]:
         mark = _MARKS.get(entry["what"])
-        if mark is None or entry["consumer"] != delivery["consumer"]:
+        if mark is None or not _is_about(entry, delivery):
             continue
         if mark is Mark.REDRIVEN:
             generation += 1
