@@ -90,8 +90,10 @@ async def test_stop_keeps_the_focus_from_step_to_step_and_stops_where_it_has_com
     stop = page.get_by_role("link", name="Stop")
     await stop.focus()
     await second.continue_()
-    await asyncio.wait_for(steps.get(), 30)
+    third = await asyncio.wait_for(steps.get(), 30)
     await expect(stop).to_be_focused()
+    async with page.expect_request_finished(lambda request: request is third.request):
+        await third.fulfill(body="not made", headers={"hx-reswap": "none"})
     await page.keyboard.press("Enter")
     await expect(page.locator("#course")).to_contain_text("Stopped. 1\u202f000 of 1\u202f200 re-driven")
     await expect(stop).to_be_hidden()
