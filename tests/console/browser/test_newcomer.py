@@ -27,7 +27,7 @@ async def test_three_clicks_lead_to_why_and_two_more_send_it_again(visitor: Visi
     assert clicks <= 3
 
     await main.get_by_role("link", name="Re-drive to warehouse").first.click()
-    await expect(main.locator("p.why")).to_contain_text("due again")
+    await expect(main.locator("p.why")).to_contain_text("sent again")
     await main.get_by_role("button", name="Re-drive to warehouse").click()
     await expect(page.get_by_role("status").first).to_contain_text("due again")
     shown = relay.call("GET", f"/v1/receipts/{lost}")["deliveries"]
