@@ -51,12 +51,12 @@ def shots(scene: Scene) -> list[Shot]:
     everywhere = tuple(LOOKS)
     return [
         Shot("overview", "/console/", everywhere),
-        Shot("events", "/console/events"),
+        Shot("events", "/console/events", ("", "-phone")),
         Shot("receipt", f"/console/receipts/{scene.receipts['dead']}", everywhere),
         Shot("receipt-waiting", f"/console/receipts/{scene.receipts['retried']}"),
         Shot("endpoints", "/console/endpoints"),
         Shot("endpoint", f"/console/endpoints/{scene.endpoints['crm']}"),
-        Shot("dead-letters", "/console/dead-letters"),
+        Shot("dead-letters", "/console/dead-letters", ("", "-phone")),
         Shot("redrive", "/console/dead-letters/redrive"),
         Shot("endpoint-new", "/console/endpoints/new"),
         Shot("tail", "/console/tail"),

@@ -258,5 +258,5 @@ async def test_a_closed_lane_and_an_open_breaker_are_links_to_their_endpoints(
     await world.relay.sql("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'")
     page = await browser.get("/console/")
     assert page.markup.count(f'href="/console/endpoints/{endpoint}">ledger</a>') == 3
-    assert "Attempts keep failing, so the breaker is open, at ledger" in page.text
+    assert "Attempts keep failing at ledger" in page.text
     assert "a person has paused it" in page.text

@@ -47,7 +47,7 @@ async def test_a_measurement_takes_a_twentieth_of_the_time_and_there_is_one_ever
         await enough.wait()
     running.cancel()
     await asyncio.wait([running])
-    assert rested == pytest.approx([rests, rests])
+    assert rested == pytest.approx([5.0, rests])  # one look alone may have been held up
     assert len(ear.of(QueueMeasured)) == 2
 
 
@@ -55,16 +55,23 @@ def test_a_holder_that_rests_is_not_taken_for_one_that_is_gone() -> None:
     assert LONGEST_SECONDS + 5 < SILENT_REPORTER_SECONDS
 
 
-async def test_the_reaper_rests_by_the_same_rule(database: Database) -> None:
-    """Of two dispatchers each looks, and each look steps over every lease since the oldest snapshot."""
+@pytest.mark.parametrize(
+    ("looks", "rests"), [((1.35, 1.35), [5.0, 25.65]), ((9.0, 0.01), [5.0, 5.0]), ((0.01, 9.0), [5.0, 5.0])], ids=str
+)
+async def test_the_reaper_rests_by_the_same_rule(
+    database: Database, looks: tuple[float, float], rests: list[float]
+) -> None:
+    """Each look steps over every lease since the oldest snapshot. But one in which the process stood still must not
+    leave for half a minute the leases that ran out meanwhile."""
     rested: list[float] = []
     enough = asyncio.Event()
-    clock = itertools.count(0.0, 1.35)
+    clock = itertools.accumulate((0.0, looks[0], 0.0, looks[1]))
 
     async def sleep(seconds: float) -> None:
         rested.append(seconds)
-        enough.set()
-        await asyncio.Event().wait()
+        if len(rested) == 2:
+            enough.set()
+            await asyncio.Event().wait()
 
     ambient = replace(real_ambient(), monotonic=lambda: next(clock), sleep=sleep)
     reaper = Reaper(queue=Queue(database, database), alarm=Alarm(time.monotonic), ambient=ambient, emit=Ear())
@@ -73,4 +80,4 @@ async def test_the_reaper_rests_by_the_same_rule(database: Database) -> None:
         await enough.wait()
     running.cancel()
     await asyncio.wait([running])
-    assert rested == pytest.approx([25.65])
+    assert rested == pytest.approx(rests)

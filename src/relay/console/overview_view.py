@@ -302,7 +302,7 @@ def _facts(signals: Json) -> list[Fact]:
     return [
         Fact("Accepted", f"{pace['accepted_per_second']:.1f}", "events a second, over the last minute"),
         Fact("Acked", f"{pace['acked_per_second']:.1f}", "deliveries a second, over the minute up to 20 s ago"),
-        Fact("Late", seconds(round(signals["late_seconds"], 1)), "the latest lane that is open"),
+        Fact("Late", seconds(round(signals["late_seconds"], 1)), "behind time, in the worst open lane"),
         Fact("Pending", _counted(depth["pending"], most), "deliveries"),
         Fact("In flight", _counted(depth["in_flight"], most), "deliveries"),
         Fact("Dispatchers", str(there["dispatchers"]), "processes"),

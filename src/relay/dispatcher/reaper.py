@@ -29,6 +29,7 @@ class Reaper:
 
     async def run(self) -> None:
         """Reap until cancelled. Raises `StoreUnavailable`."""
+        before = 0.0
         while True:
             began = self._ambient.monotonic()
             reaped = await self._reap()
@@ -42,7 +43,8 @@ class Reaper:
             self._emit(LoopSucceeded(Loop.REAPER, reaped + buried))
             if max(reaped, buried) < BATCH:
                 took = self._ambient.monotonic() - began
-                await self._ambient.sleep(rest_seconds(took, every=EVERY_SECONDS, longest=LONGEST_SECONDS))
+                rest, before = rest_seconds(took, before=before, every=EVERY_SECONDS, longest=LONGEST_SECONDS), took
+                await self._ambient.sleep(rest)
 
     async def _reap(self) -> int:
         """Reap a batch; one by one if the database refuses the record of an attempt among them."""

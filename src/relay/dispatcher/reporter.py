@@ -45,7 +45,7 @@ class Reporter:
             await self._ambient.sleep(EVERY_SECONDS)
 
     async def _report(self, reporting: Reporting) -> None:
-        due = -math.inf
+        due, before = -math.inf, 0.0
         try:
             while True:
                 began = self._ambient.monotonic()
@@ -57,7 +57,8 @@ class Reporter:
                     pass
                 self._emit(LoopSucceeded(Loop.REPORTER))
                 took = self._ambient.monotonic() - began
-                await self._rest(reporting, rest_seconds(took, every=EVERY_SECONDS, longest=LONGEST_SECONDS))
+                rest, before = rest_seconds(took, before=before, every=EVERY_SECONDS, longest=LONGEST_SECONDS), took
+                await self._rest(reporting, rest)
         finally:
             self._emit(ReportingEnded())
 

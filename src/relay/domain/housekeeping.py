@@ -6,6 +6,7 @@ Owns these happenings, which are part of the union in `telemetry`, the tables th
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -25,10 +26,14 @@ REST_FOR_EACH = 19.0
 twentieth of the time at the most."""
 
 
-def rest_seconds(took: float, *, every: float, longest: float) -> float:
+def rest_seconds(took: float, *, every: float, longest: float, before: float = math.inf) -> float:
     """How long a loop rests after a look that `took` so many seconds: `every` as long as looks are cheap, never more
-    than `longest`."""
-    return min(max(every, REST_FOR_EACH * took), longest)
+    than `longest`.
+
+    Where it is told what the look `before` took, the shorter counts. What makes looks dear lasts; a single long one met
+    a process or a database that stood still, after which there is more to find and not less.
+    """
+    return min(max(every, REST_FOR_EACH * min(took, before)), longest)
 
 
 @dataclass(frozen=True, slots=True)
