@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from uuid import UUID
 
 import pytest
 
-from relay.domain.telemetry import QuorumRegained
 from relay.store.endpoints import Endpoints
 from relay.store.journal import Journal
 from relay.store.tail import Followed, Tail
@@ -17,6 +17,7 @@ from tests.api.world import JSON, World
 from tests.store.world import TENANT, event
 from tests.support.asgi import call
 from tests.support.cluster import Cluster
+from tests.support.installation import eventually
 
 FROM_DAY = datetime.now(UTC).date() - timedelta(days=1)
 
@@ -32,6 +33,13 @@ async def follow(world: World, after: int = 0) -> Followed | None:
     return await Tail(world.database, world.barrier).follow(TENANT, after, from_day=FROM_DAY)
 
 
+async def confirmed(world: World, after: int = 0) -> Followed:
+    """A look that had its proof: on a busy machine standbys may be too late for one, and the next one is asked."""
+    found = await eventually(partial(follow, world, after), 30.0, "the quorum confirms a look")
+    assert found is not None
+    return found
+
+
 async def append(world: World) -> UUID:
     """An event that is committed on the primary's disk, whoever has it besides."""
     added = event()
@@ -44,16 +52,13 @@ async def test_an_event_is_told_once_it_is_on_the_quorum_and_not_jumped_over_unt
     world: World, cluster: Cluster
 ) -> None:
     first = await append(world)
-    before = await follow(world)
-    assert before is not None
+    before = await confirmed(world)
     assert [each.receipt_id for each in before.arrivals] == [first]
     cluster.freeze()
     unconfirmed = await append(world)
     assert await follow(world, before.place.number) is None
     cluster.thaw()
-    await world.ear.until(lambda: world.ear.of(QuorumRegained) != [])
-    found = await follow(world, before.place.number)
-    assert found is not None
+    found = await confirmed(world, before.place.number)
     assert [each.receipt_id for each in found.arrivals] == [unconfirmed]
 
 
@@ -63,7 +68,5 @@ async def test_an_event_that_was_refused_for_want_of_the_quorum_is_not_told(worl
     reply = await call(world.app, "POST", "/v1/events", headers=[JSON], body=b'{"type":"invoice.paid"}')
     assert reply.status == 503
     cluster.thaw()
-    await world.ear.until(lambda: world.ear.of(QuorumRegained) != [])
-    found = await follow(world)
-    assert found is not None
+    found = await confirmed(world)
     assert (found.arrivals, found.came, found.place.number) == ((), 0, 1)

@@ -7,6 +7,7 @@ from collections import Counter
 import pytest
 
 from relay.dispatcher import maintainer, reaper, recorder, reporter
+from relay.domain import housekeeping
 from relay.domain.telemetry import Loop, LoopSucceeded
 from relay.store import wakeups
 from tests.support.dispatching import TUNING, House
@@ -33,6 +34,7 @@ async def test_every_loop_of_a_dispatcher_without_work_renews_its_success(
 ) -> None:
     for module, period in PERIODS:
         monkeypatch.setattr(module, period, 0.1)
+    monkeypatch.setattr(housekeeping, "REST_FOR_EACH", 0.0)  # however slow the machine makes a look
     async with house.dispatching(TUNING):
         await house.until(lambda: set(LOOPS) <= {loop for loop, count in renewed(house).items() if count >= 3})
 

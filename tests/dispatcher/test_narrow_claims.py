@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import time
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -11,6 +13,7 @@ from relay.domain.telemetry import AttemptsRecorded
 from relay.store.queue import Claim, Queue
 from tests.support.dispatching import House
 from tests.support.receiver import Receiver
+from tests.support.world import real_ambient
 
 
 @pytest.fixture
@@ -34,6 +37,7 @@ async def test_after_a_slow_claim_come_narrow_ones_and_then_a_wide_one_again(
     monkeypatch.setattr(claimer, "SLOW_SECONDS", 0.0)
     monkeypatch.setattr(claimer, "SLOW_SECONDS_PER_ROW", 0.0)
     monkeypatch.setattr(claimer, "NARROW_SECONDS", 0.6)
+    monkeypatch.setattr(claimer, "NARROW_FOR_EACH", 0.0)
     endpoint = await house.endpoint(receiver.url("/ok"))
     await house.events(20, endpoint)
     async with house.dispatching():
@@ -51,3 +55,28 @@ async def test_claims_that_are_quick_are_wide(
     async with house.dispatching():
         await house.until(lambda: bool(house.heard(AttemptsRecorded)))
     assert True not in asked
+
+
+@pytest.mark.parametrize(("slow", "expected"), [(1, [False, True, False, False]), (2, [False, True, False, True])])
+async def test_one_claim_that_was_held_up_makes_claims_narrow_for_moments_and_two_for_long(
+    house: House, monkeypatch: pytest.MonkeyPatch, slow: int, expected: list[bool]
+) -> None:
+    """So many wide claims take an hour by the claimer's clock, and each narrow one a minute."""
+    monkeypatch.setattr(claimer, "SLOW_SECONDS", 600.0)
+    monkeypatch.setattr(claimer, "NARROW_SECONDS", 59.0)
+    passed, narrow = 0.0, list[bool]()
+    claim_due = Queue.claim_due
+
+    async def taking_long(queue: Queue, **wanted: Any) -> Claim:
+        nonlocal passed
+        narrow.append(wanted["narrow"])
+        if wanted["narrow"]:
+            passed += 60.0
+        elif narrow.count(False) <= slow:
+            passed += 3_600.0
+        return await claim_due(queue, **wanted)
+
+    monkeypatch.setattr(Queue, "claim_due", taking_long)
+    async with house.dispatching(ambient=replace(real_ambient(), monotonic=lambda: time.monotonic() + passed)):
+        await house.until(lambda: len(narrow) >= 6)
+    assert narrow[:6] == [*expected, expected[-1], expected[-1]]

@@ -41,7 +41,8 @@ CONTENDED_SECONDS = 0.003
 SLOW_SECONDS, SLOW_SECONDS_PER_ROW = 0.030, 0.000_150
 """A claim that takes longer passes over much that is no longer pending and cannot be cleaned away: somewhere a
 transaction keeps an old snapshot open. Those after it are narrow, until another wide one is no more than a fortieth of
-the time: it holds its lanes against the other processes all the while."""
+the time: it holds its lanes against the other processes all the while. Of the last two wide ones the shorter counts for
+that: a single long one met a process or a database that stood still, which is when rows come late."""
 NARROW_SECONDS, NARROW_FOR_EACH = 2.0, 40.0
 
 
@@ -83,7 +84,7 @@ class Claimer:
         self._emit = emit
         self._after = self._after_announced = FIRST_LANE
         self._empty_rounds = 0
-        self._narrow_until = 0.0
+        self._narrow_until = self._wide_took = 0.0
 
     async def run(self, goes_on: Callable[[], bool] = _always) -> None:
         """Claim what is due until cancelled, or as long as it `goes_on`. Raises `StoreUnavailable`; what was claimed
@@ -177,10 +178,13 @@ class Claimer:
         return self._ambient.monotonic() < self._narrow_until
 
     def _judge_pace(self, claim: Claim, asked_at: float) -> None:
+        if asked_at < self._narrow_until:
+            return
         now = self._ambient.monotonic()
-        took = now - asked_at
-        if asked_at >= self._narrow_until and took > SLOW_SECONDS + SLOW_SECONDS_PER_ROW * len(claim.deliveries):
-            self._narrow_until = now + max(NARROW_SECONDS, NARROW_FOR_EACH * took)
+        before, took = self._wide_took, now - asked_at
+        self._wide_took = took
+        if took > SLOW_SECONDS + SLOW_SECONDS_PER_ROW * len(claim.deliveries):
+            self._narrow_until = now + max(NARROW_SECONDS, NARROW_FOR_EACH * min(took, before))
 
     def _tell_closed(self, claim: Claim) -> None:
         for consumer, reason in claim.found_closed:
