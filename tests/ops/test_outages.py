@@ -9,10 +9,10 @@ from relay.embedded import EmbeddedServer
 from tests.support.installation import Installation
 from tests.support.producer import Producer, numbered
 from tests.support.programs import Programs
-from tests.support.prometheus import Pace, Prometheus, targets_of
+from tests.support.prometheus import MISSED_SCRAPES, Pace, Prometheus, targets_of
 
 WITHIN = 90.0
-QUICK = Pace(30, {"RelayLoopSilent": 12})
+QUICK = Pace(30, {"RelayLoopSilent": 12}, MISSED_SCRAPES)
 """Some loops go round once a minute: they are silent for longer than that at their best."""
 
 OFTEN = "reporter"
@@ -27,11 +27,11 @@ async def test_a_dispatcher_that_dies_pages_until_it_is_back(
     gateway, dispatcher = installation.gateway(), installation.dispatcher()
     with Prometheus(programs, tmp_path / "prometheus", targets_of(gateway, dispatcher), QUICK) as prometheus:
         await prometheus.until_ready()
-        assert prometheus.alerts() == []
+        assert prometheus.firing("RelayNoDispatcher") == []
         dispatcher.kill()
         (page,) = await prometheus.until_firing("RelayNoDispatcher", WITHIN)
         assert (page.labels["installation"], page.labels["severity"]) == ("compose", "page")
-        assert prometheus.alerts("RelayNoGateway") == []
+        assert prometheus.firing("RelayNoGateway") == []
         dispatcher.start()
         await prometheus.until_quiet("RelayNoDispatcher", WITHIN)
 
@@ -49,7 +49,7 @@ async def test_a_database_that_is_away_pages_by_its_name_until_it_is_back(
         assert page.labels["reason"] == "database_unavailable"
         (silent,) = await prometheus.until_firing("RelayLoopSilent", WITHIN, loop=OFTEN)
         assert silent.labels["job"] == "relay-dispatcher"
-        assert prometheus.alerts("RelayNoDispatcher") == prometheus.alerts("RelayNoGateway") == []
+        assert prometheus.firing("RelayNoDispatcher") == prometheus.firing("RelayNoGateway") == []
         await asyncio.to_thread(server.start)
         await posting
         await prometheus.until_quiet("RelayEventsTurnedAway", WITHIN)

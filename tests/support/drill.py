@@ -17,7 +17,7 @@ from pathlib import Path
 from tests.support.installation import Installation, NotInTime, Service, api, eventually
 from tests.support.producer import Event, Producer, numbered
 from tests.support.programs import Programs
-from tests.support.prometheus import Alert, Pace, Prometheus, targets_of
+from tests.support.prometheus import MISSED_SCRAPES, Alert, Pace, Prometheus, targets_of
 
 DEADLINE = 60.0
 """For each single thing that is waited for; the machine may be busy with other tests."""
@@ -79,7 +79,6 @@ MODES: Mapping[str, Mode] = {
 
 _NEVER = 1_000_000.0
 _ONLY_SLOW = {"RelayCommitSlow": _NEVER, "RelayCommitVerySlow": _NEVER, "RelayQueueLate": 600.0}
-_MISSED_SCRAPES = {"RelayNoGateway": 10.0, "RelayNoDispatcher": 10.0, "RelayTargetDown": 15.0}
 _BY_THE_MINUTE = frozenset({"RelayLoopSilent"})
 """Loops renew their success once a minute, at whatever pace a test goes."""
 
@@ -160,7 +159,7 @@ async def watching(
     gateway, dispatcher = installation.gateway(), installation.dispatcher(**of_dispatcher)
     await asyncio.to_thread(lambda: (gateway.started, dispatcher.started))
     thresholds = _ONLY_SLOW | ({} if mode.threshold is None else {mode.alert: mode.threshold})
-    pace = Pace(_QUICKER, thresholds, _MISSED_SCRAPES, _BY_THE_MINUTE)
+    pace = Pace(_QUICKER, thresholds, MISSED_SCRAPES, _BY_THE_MINUTE)
     folder = Path(installation.folder / "prometheus")
     with Prometheus(programs, folder, targets_of(gateway, dispatcher), pace) as prometheus:
         await prometheus.until_ready()

@@ -41,6 +41,9 @@ _WINDOW = re.compile(r"(\[|\boffset )(\d+)(ms|s|m|h|d)\b")
 LEAST_SCRAPES = 5
 """How many scrapes each window of a rule holds, however quick it is to be."""
 
+MISSED_SCRAPES = {"RelayNoGateway": 10.0, "RelayNoDispatcher": 10.0, "RelayTargetDown": 15.0}
+"""For a pace's `holds`: the alerts that a scrape raises which a busy machine has let time out."""
+
 _DURATION = re.compile(r"(\d+)(ms|s|m|h|d)")
 _THRESHOLD = re.compile(r"(>=?|<=?)\s*[\d.]+\s*$")
 
@@ -186,6 +189,10 @@ class Prometheus:
         ]
         return [alert for alert in told if name in (None, alert.name) and labels.items() <= alert.labels.items()]
 
+    def firing(self, name: str, **labels: str) -> list[Alert]:
+        """The alerts of this name, with these labels, that are more than pending."""
+        return [alert for alert in self.alerts(name, **labels) if alert.state == "firing"]
+
     def rules(self) -> list[dict[str, Any]]:
         """What it says of each rule: `name`, `type`, `health`, `lastError`."""
         return [rule for group in self.ask("rules")["groups"] for rule in group["rules"]]
@@ -218,7 +225,7 @@ class Prometheus:
         """
 
         async def fires() -> list[Alert]:
-            return [alert for alert in self.alerts(name, **labels) if alert.state == "firing"]
+            return self.firing(name, **labels)
 
         try:
             return await eventually(fires, within, f"{name} fires")

@@ -73,7 +73,10 @@ async def test_a_dispatcher_that_stops_under_load_leaves_nothing_in_flight(
     # each request was one recorded attempt: nothing was cut off, nothing is counted that was not sent
     assert await installation.value("select sum(attempts) from deliveries") == arrived
     assert await installation.value("select count(*) from deliveries where status = 'delivered'") == arrived
-    assert await installation.value("select count(*) from delivery_attempts") == arrived
+    # a lane that was full for a while has a record of that besides
+    assert (
+        await installation.value("select count(*) from delivery_attempts where outcome_class <> 'deferred'") == arrived
+    )
 
     dispatcher.start()
     await installation.all_closed(len(events), DEADLINE)

@@ -57,6 +57,7 @@ async def test_without_descriptors_nothing_is_charged_and_all_is_delivered_once_
         await installation.all_closed(1, WITHIN)
         assert {tuple(row) for row in await installation.fetch(OWED)} == {(1, "delivered")}
         assert [tuple(row) for row in await installation.fetch(LANES)] == [("closed", 0)]
-        assert await installation.value("select count(*) from delivery_attempts where outcome_class <> 'success'") == 0
+        failed = "select count(*) from delivery_attempts where outcome_class not in ('success', 'deferred')"
+        assert await installation.value(failed) == 0
         assert len(receiver.received()) == ENDPOINTS
     assert "Too many open files" in dispatcher.log.read_text()
