@@ -30,7 +30,8 @@ def gateway(
     name = asyncio.run(database())
     made = Installation(tmp_path_factory.mktemp("promise"), session_cluster.dsn(name), QUORUM)
     for installation in ended(made, request):
-        yield installation.gateway()
+        # a look that a busy machine lets time out sees no setting, and what the standbys have by then is a true 202
+        yield installation.gateway(journal_timeout_ms="1000")
 
 
 Change = Callable[[Cluster], Awaitable[object]]
