@@ -310,6 +310,8 @@ async def test_a_token_that_was_left_alone_stays_through_a_mistake(world: Consol
         {"url": "https://user:sesame@ledger.example/x"},
         {"url": "https://sesame@ledger.example/x"},
         {"url": "telegram://123:sesame"},
+        {"url": "Telegram://123:sesame"},
+        {"url": "discord://4711/sesame"},
         {"headers": "Cookie: sid=sesame"},
         {"headers": "Authorization Bearer sesame"},
         {"headers": "X-Key=sesame"},

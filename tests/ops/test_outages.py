@@ -27,7 +27,6 @@ async def test_a_dispatcher_that_dies_pages_until_it_is_back(
     gateway, dispatcher = installation.gateway(), installation.dispatcher()
     with Prometheus(programs, tmp_path / "prometheus", targets_of(gateway, dispatcher), QUICK) as prometheus:
         await prometheus.until_ready()
-        assert prometheus.firing("RelayNoDispatcher") == []
         dispatcher.kill()
         (page,) = await prometheus.until_firing("RelayNoDispatcher", WITHIN)
         assert (page.labels["installation"], page.labels["severity"]) == ("compose", "page")

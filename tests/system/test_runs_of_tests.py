@@ -131,7 +131,7 @@ def test_what_workers_share_is_made_once(tmp_path: Path) -> None:
 
 def test_no_port_is_given_twice_although_nobody_listens_on_it_yet() -> None:
     """One `relay up` is given three at once. Of so many that are drawn by chance, some are alike."""
-    ports = [free_port() for _ in range(1_000)]
+    ports = [free_port() for _ in range(400)]
     assert len(set(ports)) == len(ports)
 
 

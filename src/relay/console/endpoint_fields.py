@@ -28,8 +28,10 @@ DEFAULT, OWN = "", "own"
 AGAIN = f"{HIDDEN}type-again{HIDDEN}"
 """Stands in a url for what was typed and is not shown again. Stars alone would pass for the url that is stored."""
 
-_BEFORE_THE_HOST = re.compile(r"(?<=://)[^/?#]*(?=@[^/?#])(?<!://)|(?<=^telegram://)[^/?#]*:.*")
-"""A user and a password, and a bot's token where its chat belongs. Such urls are refused."""
+_BEFORE_THE_HOST = re.compile(
+    r"(?<=://)[^/?#]*(?=@[^/?#])(?<!://)|(?:(?<=^telegram://)|(?<=^discord://))[^/:]*[/:].+", re.IGNORECASE
+)
+"""A user and a password, and a chat's token beside its number. Such urls are refused."""
 
 _NAME = re.compile(r"[\s=]")
 _NUMBER = re.compile(r"-?\d{1,15}(?:\.\d{1,20})?(?:e-\d{1,3})?", re.ASCII)

@@ -203,7 +203,8 @@ async def ask_ack(visit: Visit) -> Response:
     require(visit.caller, Scope.INGEST)
     receipt, consumer = await _asked(visit)
     # a removed endpoint may have had the name before
-    meant = sorted((each for each in receipt["deliveries"] if each["consumer"] == consumer), key=has_no_endpoint)[:1]
+    named = [each for each in receipt["deliveries"] if each["consumer"] == consumer]
+    meant = sorted(named, key=lambda each: (has_no_endpoint(each), each["status"] == "delivered"))[:1]
     doing, leaving = [], []
     for each in receipt["deliveries"]:
         if each in meant and each["status"] != "delivered":
