@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import asyncio
-
 import asyncpg
 import pytest
 
 from relay.dispatcher import condenser
 from relay.domain.telemetry import Loop, LoopSucceeded
 from tests.support.dispatching import House
+from tests.support.installation import eventually
 from tests.support.world import Ear
 
 AN_OLD_NAME = (
@@ -25,10 +24,10 @@ async def left(house: House, table: str) -> int:
 
 
 async def rows_become(house: House, table: str, number: int) -> None:
-    async with asyncio.timeout(15):
-        while await left(house, table) != number:
-            await house.until(lambda: True)
-            await asyncio.sleep(0.01)
+    async def are_so_many() -> bool:
+        return await left(house, table) == number
+
+    await eventually(are_so_many, 15, f"{table} has {number} rows")
 
 
 async def test_a_dispatcher_makes_the_days_and_lets_go_of_what_is_old(
