@@ -20,42 +20,78 @@ echo "No Python 3.11 or newer with venv among: $(PYTHONS)." >&2; \
 echo "Install one (Debian, Ubuntu: apt-get install python3 python3-venv) or name it: make setup PYTHON=/path/to/python3" >&2; \
 exit 1
 endef
-PIP_INSTALL := -m pip --disable-pip-version-check install --quiet --progress-bar off
+PIP_INSTALL := -m pip --disable-pip-version-check install
+# The locks are complete, so pip resolves nothing. Python compiles each module on first use, which is much faster than
+# compiling every module at install time, but only if it may keep the bytecode.
+INSTALL_LOCK := $(PIP_INSTALL) --require-hashes --no-deps --no-compile
+unexport PYTHONDONTWRITEBYTECODE
+
+RUNTIME := $(VENV)/.runtime
+DEV := $(VENV)/.dev
+PYTEST := $(BIN)/python -m pytest -n auto --dist worksteal
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
 
 .PHONY: help
 help:  ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' Makefile
 
 .PHONY: setup
-setup: $(VENV)/.installed  ## make .venv with the locked dependencies and the relay command
+setup: $(VENV)/.compiled  ## Install Relay and the development tools into .venv
 	@:
 
 $(BIN)/python:
 	$(call make_venv,$(VENV))
 
-# --no-deps: the lock is complete, so nothing is resolved here; a package that it lacks is an error, not a download.
-$(VENV)/.locked: requirements-dev.lock | $(BIN)/python
-	$(BIN)/python $(PIP_INSTALL) --require-hashes --no-deps -r requirements-dev.lock
+# setuptools builds the editable install. The development lock pins it.
+$(RUNTIME): requirements.lock pyproject.toml | $(BIN)/python
+	@echo "Installing Relay and its dependencies into $(VENV)"
+	@sed -n '/^setuptools==/,/[^\\]$$/p' requirements-dev.lock > $(VENV)/build.lock
+	@$(BIN)/python $(INSTALL_LOCK) -r requirements.lock -r $(VENV)/build.lock
+	@$(BIN)/python $(PIP_INSTALL) --quiet --no-deps --no-build-isolation --editable .
 	@touch $@
 
-$(VENV)/.installed: $(VENV)/.locked pyproject.toml
-	$(BIN)/python $(PIP_INSTALL) --no-deps --no-build-isolation --editable .
+$(DEV): requirements-dev.lock $(RUNTIME)
+	@echo "Installing the development tools into $(VENV)"
+	@$(BIN)/python $(INSTALL_LOCK) --quiet -r requirements-dev.lock
+	@touch $@
+
+$(VENV)/.compiled: $(DEV)
+	@echo "Compiling bytecode"
+	@$(BIN)/python -m compileall -q -j 0 src $(VENV)/lib
 	@touch $@
 
 .PHONY: run
-run: setup  ## start everything on this machine, send a first event and show its receipt closing
+run: $(RUNTIME)  ## Start Relay on this machine, send a first event and show its receipt
 	$(BIN)/relay up --dev --demo
 
-# Browsers take every core that they find, and would starve the tests of timeouts and shares beside them.
-BROWSER_TESTS := tests/console/browser
+.PHONY: test-tools
+test-tools: .tools/debian .tools/npm  ## Download the programs that the tests need (Chromium, Prometheus and others)
 
+.tools/npm .tools/wheels: | $(DEV)
+.tools/%: scripts/install_test_tools.py | $(BIN)/python
+	@$(BIN)/python -m scripts.install_test_tools $*
+
+FAST_TESTS := $(addprefix tests/,domain settings transports web gateway)
+
+.PHONY: test-fast
+test-fast: $(DEV)  ## Run the quickest tests (about a minute)
+	@$(PYTEST) -m "not slow" $(FAST_TESTS)
+
+# domain-coverage runs tests/domain, so the main run leaves that directory out.
 .PHONY: test
-test: check domain-coverage  ## set up, check, then run every test
-	@$(BIN)/python -m pytest -n 3 --dist worksteal $(BROWSER_TESTS)
-	@$(BIN)/python -m pytest -n auto --dist worksteal --ignore $(BROWSER_TESTS)
+test:  ## Run every check and all tests except the slow ones (under 10 minutes)
+	@$(MAKE) --no-print-directory -j 3 test-tools check domain-coverage
+	@$(PYTEST) -m "not slow" --ignore tests/domain
+
+.PHONY: test-full
+test-full: test .tools/wheels  ## Run `make test`, then the long drills, soaks and repeated failovers
+	@$(PYTEST) -m slow
+
+.PHONY: record-release
+record-release: $(DEV)  ## Record this version's interface and a sample database in tests/released
+	@$(BIN)/python -m scripts.record_release
 
 .PHONY: failover
 failover: setup  ## lose twenty primaries under load, and nothing that was accepted
@@ -69,15 +105,15 @@ fleet: setup  ## start, stop, kill and halt processes of a fleet at random for s
 # Patroni stays out of the locked environment of Relay, and has a lock of its own.
 $(HA_VENV)/.installed: ops/patroni/requirements.lock
 	$(call make_venv,$(HA_VENV))
-	$(HA_VENV)/bin/python $(PIP_INSTALL) --require-hashes --no-deps -r ops/patroni/requirements.lock
+	$(HA_VENV)/bin/python $(PIP_INSTALL) --quiet --require-hashes --no-deps -r ops/patroni/requirements.lock
 	@touch $@
 
 .PHONY: test-ha
-test-ha: setup $(HA_VENV)/.installed  ## kill ten leaders under Patroni and load; RELAY_HA_KILLS=2 is a shorter run
+test-ha: setup test-tools .tools/etcd $(HA_VENV)/.installed  ## kill ten leaders under Patroni and load; RELAY_HA_KILLS=2 is a shorter run
 	@RELAY_TEST_HA=1 $(BIN)/python -m pytest -q -s --timeout 3600 tests/system/test_patroni.py tests/system/test_pgbouncer.py
 
 .PHONY: domain-coverage
-domain-coverage: setup  ## the domain's own tests must take each of its branches
+domain-coverage: $(DEV)  ## the domain's own tests must take each of its branches
 	@$(BIN)/coverage run -m pytest -q tests/domain
 	@$(BIN)/coverage report
 
@@ -85,29 +121,29 @@ domain-coverage: setup  ## the domain's own tests must take each of its branches
 check: lint format-check types contracts  ## format, lint, types and contracts, changing nothing
 
 .PHONY: format
-format: setup  ## put the source into its one format, and mend what can be mended by itself
+format: $(DEV)  ## put the source into its one format, and mend what can be mended by itself
 	@$(BIN)/ruff check --fix-only --quiet .
 	@$(BIN)/ruff format .
 
 .PHONY: format-check
-format-check: setup  ## fail if `make format` would change anything
+format-check: $(DEV)  ## fail if `make format` would change anything
 	@$(BIN)/ruff format --check .
 
 .PHONY: lint
-lint: setup  ## ruff
+lint: $(DEV)  ## ruff
 	@$(BIN)/ruff check .
 
 .PHONY: types
-types: setup  ## mypy, strict, over src and tests
+types: $(DEV)  ## Type-check src with mypy
 	@$(BIN)/mypy
 
 .PHONY: contracts
-contracts: setup  ## import-linter: which room may import which
+contracts: $(DEV)  ## import-linter: which room may import which
 	@$(BIN)/lint-imports --no-logo
 
 .PHONY: schema
 schema: setup  ## write src/relay/store/schema.sql anew from the migrations
-	@$(BIN)/python -m tests.store.schema_dump
+	@$(BIN)/python -m scripts.dump_schema
 
 .PHONY: soak
 soak: setup  ## many processes append, claim and record for a minute; a test does the same for a few seconds
@@ -119,11 +155,11 @@ bench: setup  ## drain a backlog and keep up with posts, beside two floors: rate
 
 .PHONY: bench-check
 bench-check: setup  ## fail if Relay takes more of its floors, of the log or of commits than the recorded baseline: three runs
-	@$(BIN)/python -m tests.loadtest.guard
+	@$(BIN)/python -m benchmarks.guard
 
 .PHONY: bench-baseline
 bench-baseline: setup  ## record what bench-check compares with, on an idle machine
-	@$(BIN)/python -m tests.loadtest.guard --write
+	@$(BIN)/python -m benchmarks.guard --write
 
 .PHONY: bench-quorum
 bench-quorum: setup  ## time until the 202 with two of three servers, beside one server's and the bare wait
@@ -139,33 +175,33 @@ bench-fan-out: setup  ## acks of 1,000 endpoints that share a receipt, recorded 
 
 .PHONY: bench-horizon
 bench-horizon: setup  ## drain a backlog before, beside and after a transaction that keeps an old snapshot for minutes
-	@$(BIN)/python -m tests.loadtest.horizon
+	@$(BIN)/python -m benchmarks.horizon
 
 .PHONY: bench-flat
 bench-flat: setup  ## what a delivery costs with much due, much behind, many endpoints, large payloads, TLS; ONLY=tls for one
-	@$(BIN)/python -m tests.loadtest.flat $(foreach name,$(ONLY),--only $(name))
+	@$(BIN)/python -m benchmarks.flat $(foreach name,$(ONLY),--only $(name))
 
 .PHONY: bench-console
-bench-console: setup  ## what a page of the console takes with 1,000,000 deliveries stored, and what ten live pages cost the gateway
-	@$(BIN)/python -m tests.console.budget
+bench-console: setup test-tools  ## what a page of the console takes with 1,000,000 deliveries stored, and what ten live pages cost the gateway
+	@$(BIN)/python -m benchmarks.console
 
 .PHONY: bench-retention
 bench-retention: setup  ## ingest while days with a million attempts are dropped and a day of events is pruned
-	@$(BIN)/python -m tests.loadtest.retention
+	@$(BIN)/python -m benchmarks.retention
 
 .PHONY: bench-claims
 bench-claims: setup  ## what a claim costs per row: a small queue beside 1,000,000 rows, half of them in a closed lane
-	@$(BIN)/python -m tests.store.claim_costs
+	@$(BIN)/python -m benchmarks.claim_costs
 
 .PHONY: bench-scale
 bench-scale: setup  ## what an event costs the server, and what a gateway, a dispatcher and the server do among 1,000,000 endpoints
-	@$(BIN)/python -m tests.loadtest.flow
-	@$(BIN)/python -m tests.loadtest.heads
-	@$(BIN)/python -m tests.loadtest.scale
+	@$(BIN)/python -m benchmarks.flow
+	@$(BIN)/python -m benchmarks.heads
+	@$(BIN)/python -m benchmarks.scale
 
 .PHONY: screenshots
-screenshots: setup  ## take docs/images anew: the console's pages in Chromium, on a Relay with real deliveries
-	@$(BIN)/python -m tests.console.screenshots
+screenshots: setup test-tools  ## take docs/images anew: the console's pages in Chromium, on a Relay with real deliveries
+	@$(BIN)/python -m scripts.screenshots
 
 .PHONY: load-test
 load-test: setup  ## measure one configuration after the other on a quiet machine, and write docs/load-test.md anew
@@ -173,7 +209,7 @@ load-test: setup  ## measure one configuration after the other on a quiet machin
 
 .PHONY: simulate-claims
 simulate-claims: setup  ## how many dispatchers one database feeds: a model with a seed, a table in seconds
-	@$(BIN)/python -m tests.loadtest.claim_simulation
+	@$(BIN)/python -m benchmarks.claim_simulation
 
 # The tool that locks stays out of the locked environment. Comments and options that name a registry are left out, so the
 # lock works with whichever one pip is set up for. The two locks agree: the second is resolved under the first.
@@ -188,10 +224,10 @@ lock: $(LOCK_VENV)/bin/pip-compile  ## resolve what is asked for anew into the l
 
 $(LOCK_VENV)/bin/pip-compile:
 	$(call make_venv,$(LOCK_VENV))
-	$(LOCK_VENV)/bin/python $(PIP_INSTALL) $(PIP_TOOLS)
+	$(LOCK_VENV)/bin/python $(PIP_INSTALL) --quiet $(PIP_TOOLS)
 
 .PHONY: clean
 clean:  ## remove what these targets made, but no data
-	rm -rf $(VENV) $(LOCK_VENV) $(HA_VENV) build dist src/*.egg-info .mypy_cache .ruff_cache .pytest_cache .import_linter_cache \
+	rm -rf $(VENV) $(LOCK_VENV) $(HA_VENV) .tools build dist src/*.egg-info .mypy_cache .ruff_cache .pytest_cache .import_linter_cache \
 		.hypothesis .coverage htmlcov
-	find src tests -name __pycache__ -type d -prune -exec rm -rf {} +
+	find src tests benchmarks scripts -name __pycache__ -type d -prune -exec rm -rf {} +

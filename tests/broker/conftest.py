@@ -22,16 +22,14 @@ def pytest_asyncio_loop_factories() -> Mapping[str, Callable[[], asyncio.Abstrac
 
 
 @pytest.fixture(scope="session")
-def servers(
-    pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Callable[[str], StreamServer]]:
+def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[[str], StreamServer]]:
     """Gives the server of a kind, which is started by the first test that asks for it and ends with the worker."""
     running: dict[str, StreamServer] = {}
     with ExitStack() as stack:
 
         def server(kind: str) -> StreamServer:
             if kind not in running:
-                program = find_stream_program(kind, pytestconfig, tmp_path_factory)
+                program = find_stream_program(kind)
                 running[kind] = stack.enter_context(StreamServer(program, tmp_path_factory.mktemp(kind)))
             return running[kind]
 
@@ -52,12 +50,11 @@ OwnServer = Callable[..., StreamServer]
 @pytest.fixture(params=KINDS)
 def own_server(
     request: pytest.FixtureRequest,
-    pytestconfig: pytest.Config,
     tmp_path_factory: pytest.TempPathFactory,
     tmp_path: Path,
 ) -> Iterator[OwnServer]:
     """Starts servers of each kind in turn for one test alone, with options of their own."""
-    program = find_stream_program(request.param, pytestconfig, tmp_path_factory)
+    program = find_stream_program(request.param)
     with ExitStack() as stack:
 
         def start(*options: str, sentinel: bool = False) -> StreamServer:

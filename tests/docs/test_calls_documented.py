@@ -1,7 +1,7 @@
 """Claims about ``docs/http-api.md`` and ``docs/receivers.md``: every call and every answer stands there as it is."""
 
+from scripts.generate_docs import ANSWERS, CALLS, COMMAND
 from tests.api.description import operations
-from tests.docs.generated import ANSWERS, CALLS, COMMAND
 
 
 def test_the_lines_of_the_calls_are_what_the_description_gives() -> None:

@@ -12,7 +12,7 @@ import pytest
 from relay.cli.main import COMMANDS, relay
 from relay.cli.reference import commands, example_of
 from relay.cli.streams import Streams
-from tests.docs import generated
+from scripts import generate_docs
 
 ALL = [(ctx.command_path, ctx, command) for ctx, command in commands()]
 
@@ -20,12 +20,12 @@ each_command = pytest.mark.parametrize(("path", "ctx", "command"), ALL, ids=[pat
 
 
 def test_the_reference_of_commands_is_what_the_commands_say() -> None:
-    part = generated.COMMANDS
-    assert part.written() == part.make(), f"docs/commands.md is out of date: run `{generated.COMMAND}`"
+    part = generate_docs.COMMANDS
+    assert part.written() == part.make(), f"docs/commands.md is out of date: run `{generate_docs.COMMAND}`"
 
 
 def test_every_command_is_documented_once() -> None:
-    headings = re.findall(r"^### (relay .+)$", generated.COMMANDS.written(), re.MULTILINE)
+    headings = re.findall(r"^### (relay .+)$", generate_docs.COMMANDS.written(), re.MULTILINE)
     assert headings == [path for path, _, _ in ALL]
 
 
@@ -58,7 +58,7 @@ def test_every_command_of_the_list_is_there_under_its_name() -> None:
 
 def test_the_page_names_every_command_that_calls_the_api() -> None:
     callers = {name for name, entry in COMMANDS.items() if hasattr(_module(entry.module), "connect")}
-    page = " ".join(generated.COMMANDS.page.read_text().split())
+    page = " ".join(generate_docs.COMMANDS.page.read_text().split())
     (clients,) = re.findall(r"- \*\*Clients\.\*\* (.+?) call ", page)
     assert set(re.findall(r"`([a-z-]+)`", clients)) == callers
 

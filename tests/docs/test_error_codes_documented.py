@@ -3,7 +3,7 @@
 import re
 
 from relay.web.problems import ERRORS
-from tests.docs.generated import COMMAND, ERROR_CODES
+from scripts.generate_docs import COMMAND, ERROR_CODES
 
 
 def test_the_reference_of_errors_is_what_the_table_gives() -> None:

@@ -2,7 +2,7 @@
 
 from relay.cli.commands.verify import document
 from relay.domain.verification import FaultKind, FaultsFound, PartitionAccount, Tally, Verification
-from tests.docs.generated import COMMAND, FAULTS
+from scripts.generate_docs import COMMAND, FAULTS
 
 
 def test_the_table_of_faults_is_what_the_kinds_give() -> None:

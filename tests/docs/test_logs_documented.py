@@ -14,7 +14,7 @@ from relay.metrics import logs
 from relay.metrics.glossary import FIELDS, PLAIN, events, fields_of
 from relay.metrics.lines import ATTEMPT_EVENTS, log_listener
 from relay.settings import LogLevel
-from tests.docs.generated import COMMAND, LOGS
+from scripts.generate_docs import COMMAND, LOGS
 from tests.docs.tree import SOURCE, modules
 from tests.support.facts import DELIVERY, RECEIPT, attempt
 

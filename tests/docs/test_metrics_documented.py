@@ -3,7 +3,7 @@
 import re
 
 from relay.metrics.names import TABLE
-from tests.docs.generated import COMMAND, METRICS
+from scripts.generate_docs import COMMAND, METRICS
 
 
 def test_the_reference_of_metrics_is_what_the_table_gives() -> None:

@@ -13,7 +13,7 @@ import shutil
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -29,9 +29,8 @@ import svix.webhooks
 from relay.domain.endpoint import SignatureProfile
 from relay.domain.secret import Secret
 from relay.domain.signing import prepare
-from tests.docs import generated
-from tests.support.debian import unpacked
-from tests.support.npm import find_node, kept_folder
+from scripts import generate_docs
+from tests.support import tools
 from tests.support.pages import all_blocks, block
 
 HARNESSES = Path(__file__).parents[1] / "support" / "receiving" / "snippets"
@@ -40,8 +39,6 @@ RUN_SECONDS = 270.0
 
 OURS, NEWER, OTHERS = (f"whsec_{base64.b64encode(bytes([n]) * 32).decode()}" for n in range(3))
 BODY = b'{"type": "order.paid", "caf\xe9": "\x00"}'
-
-Cache = Callable[[str], Path]
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,21 +103,20 @@ def works_of(asked: list[Request]) -> list[int]:
     return counts
 
 
-def python(source: Path, cache: Cache) -> list[str]:
+def python(source: Path) -> list[str]:
     """This Python."""
     return [sys.executable, str(source)]
 
 
-def node(source: Path, cache: Cache) -> list[str]:
-    """The machine's node, or that of a package."""
-    return [*find_node().node, str(source)]
+def node(source: Path) -> list[str]:
+    return [tools.node(), str(source)]
 
 
 GO_FOLDER = "/usr/local/go/bin"
 """Where Go's own installation puts it, whatever the PATH."""
 
 
-def go(source: Path, cache: Cache) -> list[str]:
+def go(source: Path) -> list[str]:
     """A program that is built first, where Go is installed: unlike the others, no small package brings it."""
     found = shutil.which("go") or shutil.which("go", path=GO_FOLDER)
     if found is None:
@@ -133,26 +129,22 @@ def go(source: Path, cache: Cache) -> list[str]:
     return [str(built)]
 
 
-def php(source: Path, cache: Cache) -> list[str]:
+def php(source: Path) -> list[str]:
     """The machine's PHP, or that of Debian's package."""
-    if found := shutil.which("php"):
-        return [found, "-n", str(source)]
-    root = unpacked("php-cli", cache("php"))
-    return [*_with_libraries(root), str(next(root.glob("usr/bin/php[0-9]*"))), "-n", str(source)]
+    return [*_command(tools.find_program("php", "usr/bin/php[0-9]*")), "-n", str(source)]
 
 
-def ruby(source: Path, cache: Cache) -> list[str]:
+def ruby(source: Path) -> list[str]:
     """The machine's Ruby, or that of Debian's package."""
     if found := shutil.which("ruby"):
         return [found, str(source)]
-    root = unpacked("ruby", cache("ruby"))
+    root = tools.downloaded("debian")
     paths = [f"-I{path}" for path in root.glob("usr/lib/**/ruby/[0-9]*") if path.is_dir()]
-    program = next(root.glob("usr/bin/ruby[0-9]*"))
-    return [*_with_libraries(root), str(program), "--disable-gems", *paths, str(source)]
+    return [*_command(tools.unpacked_program("usr/bin/ruby[0-9]*")), "--disable-gems", *paths, str(source)]
 
 
-def _with_libraries(root: Path) -> list[str]:
-    return ["env", "LD_LIBRARY_PATH=" + ":".join(map(str, root.glob("usr/lib/*-linux-*")))]
+def _command(program):
+    return ["env", *(f"{name}={value}" for name, value in program.environment.items()), str(program.path)]
 
 
 RECEIVERS = {
@@ -164,14 +156,8 @@ RECEIVERS = {
 }
 
 
-@pytest.fixture
-def cache(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Cache:
-    """Folders that are kept between runs."""
-    return lambda name: kept_folder(name, request.config, tmp_path_factory)
-
-
 @pytest.mark.parametrize("language", RECEIVERS)
-def test_a_receiver_takes_what_relay_signs_and_nothing_else(language: str, tmp_path: Path, cache: Cache) -> None:
+def test_a_receiver_takes_what_relay_signs_and_nothing_else(language: str, tmp_path: Path) -> None:
     page, beginning, command = RECEIVERS[language]
     text = block(page, beginning).text.replace("whsec_…", OURS)
     assert OURS in text
@@ -179,7 +165,7 @@ def test_a_receiver_takes_what_relay_signs_and_nothing_else(language: str, tmp_p
         text += "\n" + (HARNESSES / f"harness.{language}").read_text()
     source = tmp_path / f"receiver.{language}"
     source.write_text(text)
-    words = command(source, cache)
+    words = command(source)
 
     asked = requests()
     lines = [{"headers": each.headers, "body": base64.b64encode(each.body).decode()} for each in asked]
@@ -197,8 +183,8 @@ def test_a_receiver_takes_what_relay_signs_and_nothing_else(language: str, tmp_p
 
 
 def test_the_console_shows_the_receivers_of_the_pages() -> None:
-    found = {path: path.read_text(encoding="utf-8") for path in generated.RECEIVERS.iterdir()}
-    assert found == generated.receivers(), f"run {generated.COMMAND}"
+    found = {path: path.read_text(encoding="utf-8") for path in generate_docs.RECEIVERS.iterdir()}
+    assert found == generate_docs.receivers(), f"run {generate_docs.COMMAND}"
 
 
 def test_every_receiver_that_is_shown_is_tried() -> None:

@@ -1,6 +1,6 @@
 """Claims about the table of retries in ``docs/receivers.md``."""
 
-from tests.docs.generated import COMMAND, SCHEDULES
+from scripts.generate_docs import COMMAND, SCHEDULES
 
 
 def test_the_table_of_retries_is_what_the_rules_give() -> None:

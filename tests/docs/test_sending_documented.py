@@ -8,7 +8,7 @@ from relay.domain.sending import ErrorClass
 from relay.domain.target import MAX_URL_CHARACTERS
 from relay.sender import ResolverLimits, SendLimits
 from relay.settings import rows
-from tests.docs.generated import COMMAND, REFUSALS
+from scripts.generate_docs import COMMAND, REFUSALS
 
 PAGE = REFUSALS.page.read_text(encoding="utf-8")
 BOUNDS = [

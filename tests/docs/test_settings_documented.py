@@ -3,7 +3,7 @@
 import re
 
 from relay.settings import rows
-from tests.docs.generated import COMMAND, SETTINGS
+from scripts.generate_docs import COMMAND, SETTINGS
 from tests.docs.tree import SOURCE
 
 

@@ -14,10 +14,10 @@ from relay.domain.egress import EgressPolicy
 from relay.domain.sending import ErrorClass
 from relay.domain.target import DEFAULT_PORTS, Target, read_target
 from tests.sender.conftest import OPEN, request, sending
-from tests.support.npm import find_node
 from tests.support.odd_urls import REFUSED, TAKEN
 from tests.support.scripted_dns import Records, ScriptedDns
 from tests.support.scripted_server import OK, ScriptedServer, answering
+from tests.support.tools import node
 
 Place = tuple[str, str, int | None]
 """Scheme, host without brackets, and the port if it is no default."""
@@ -56,9 +56,7 @@ def test_the_libraries_see_the_same_host_and_port_in_every_url_that_is_taken() -
 
 def test_browsers_see_the_same_host_and_port_in_every_url_that_is_taken_as_it_was_written() -> None:
     written = [*TAKEN, *TAKEN.values()]
-    done = subprocess.run(
-        [*find_node().node, "-e", WHATWG], input=json.dumps(written), capture_output=True, text=True, check=True
-    )
+    done = subprocess.run([node(), "-e", WHATWG], input=json.dumps(written), capture_output=True, text=True, check=True)
     for url, seen in zip(written, json.loads(done.stdout), strict=True):
         assert seen is not None, url
         protocol, host, port = seen

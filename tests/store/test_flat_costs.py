@@ -24,9 +24,9 @@ from relay.store.database import _SESSION, Database
 from relay.store.dead_letters import DeadLetters
 from relay.store.filters import DeadLetterFilter, ReceiptFilter
 from relay.store.history import NEWEST, History
-from tests.loadtest import past
 from tests.store import bulk
 from tests.store.world import TENANT, World, attempt, event, named, new_id, only
+from tests.support import past
 from tests.support.database import TEMPLATE, Server
 
 BATCH = 300

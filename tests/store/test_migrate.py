@@ -11,7 +11,7 @@ import pytest
 from relay.store.database import Connection, Database
 from relay.store.faults import NotMigrated
 from relay.store.migrate import Migration, check_migrated, migrate, migrations
-from tests.store.schema_dump import SCHEMA, dump
+from scripts.dump_schema import SCHEMA, dump
 from tests.store.world import World
 
 MIGRATE = """

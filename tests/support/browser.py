@@ -23,17 +23,13 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.async_api import Browser, BrowserContext, ConsoleMessage, Dialog, Page, Request, async_playwright
 
-from tests.support.debian import unpacked
-from tests.support.npm import find_node, install, kept_folder
-from tests.support.run import once
+from tests.support.tools import downloaded, node, node_modules, unpacked_program
 
 NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
-FETCH_SECONDS = 300.0
 VERSION_SECONDS = 20.0
 ANSWER_MS = 30_000.0
 """How long a browser is waited for, whatever it is to do; the machine may be busy with other tests."""
 
-AXE = "axe-core@4.14.1"
 AXE_RULES = ("wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice")
 
 LIGHT: Mapping[str, Any] = {"color_scheme": "light"}
@@ -63,20 +59,14 @@ class BrowserProgram:
     environment: Mapping[str, str] = field(default_factory=dict)
 
 
-def find_browser(config: pytest.Config, factory: pytest.TempPathFactory) -> BrowserProgram:
-    """The machine's own browser, or Debian's out of its packages. Skips the test where neither can be had."""
-    own = once("browser-of-the-machine", find_own)
-    if own is not None:
-        return own
-    folder = kept_folder("chromium", config, factory)
-    root = unpacked("chromium", folder, also=("fonts-liberation",), within=FETCH_SECONDS)
-    return BrowserProgram(_program(root), find_node().node[0], _surroundings(root, folder))
-
-
-def find_own() -> BrowserProgram | None:
-    """The machine's own browser, None without one."""
-    own = next((path for name in NAMES if (path := shutil.which(name)) and _tells_version(path)), None)
-    return None if own is None else BrowserProgram(Path(own), find_node().node[0])
+def find_browser(directory):
+    """Return the machine's own browser, or else Debian's Chromium, whose font configuration goes into `directory`."""
+    if own := next((path for name in NAMES if (path := shutil.which(name)) and _tells_version(path)), None):
+        return BrowserProgram(Path(own), node())
+    program = unpacked_program("usr/lib/chromium/chromium")
+    fonts = directory / "fonts.conf"
+    fonts.write_text(_FONTS.format(root=downloaded("debian")))
+    return BrowserProgram(program.path, node(), {**program.environment, "FONTCONFIG_FILE": str(fonts)})
 
 
 def _tells_version(program: str) -> bool:
@@ -86,23 +76,6 @@ def _tells_version(program: str) -> bool:
     except (OSError, subprocess.TimeoutExpired):
         return False
     return told.returncode == 0 and re.search(rb"Chrom\w+ \d+", told.stdout) is not None
-
-
-def _program(root: Path) -> Path:
-    program = root / "usr" / "lib" / "chromium" / "chromium"
-    if not program.exists():
-        pytest.skip("missing tool: chromium, which this system's package of that name does not hold")
-    return program
-
-
-def _surroundings(root: Path, folder: Path) -> dict[str, str]:
-    """The environment in which a program finds what came with it."""
-    fonts = folder / "fonts.conf"
-    fonts.write_text(_FONTS.format(root=root))
-    libraries = [path for place in ("usr/lib", "lib") for path in root.glob(f"{place}/*-linux-gnu*")]
-    # what a library of a folder beneath says of where it is, is not true here
-    places = [*libraries, *sorted({path.parent for each in libraries for path in each.glob("*/lib*.so*")})]
-    return {"LD_LIBRARY_PATH": os.pathsep.join(map(str, places)), "FONTCONFIG_FILE": str(fonts)}
 
 
 @asynccontextmanager
@@ -204,10 +177,8 @@ async def watched(browser: Browser, origin: str, **options: Any) -> AsyncIterato
     watch.assert_clean()
 
 
-def axe_source(config: pytest.Config, factory: pytest.TempPathFactory) -> str:
-    """The script of axe-core. Skips the test where npm cannot fetch it."""
-    folder = install(kept_folder("axe", config, factory), [AXE])
-    return (folder / "node_modules" / "axe-core" / "axe.min.js").read_text()
+def axe_source():
+    return (node_modules() / "axe-core" / "axe.min.js").read_text()
 
 
 async def axe(page: Page, source: str) -> None:
@@ -220,9 +191,9 @@ async def axe(page: Page, source: str) -> None:
 
 def _described(violation: Mapping[str, Any]) -> Sequence[str]:
     lines = [f"{violation['id']} ({violation['impact']}): {violation['help']}"]
-    for node in violation["nodes"]:
-        summary = node["failureSummary"].replace("\n", " ")
-        lines.append(f"  {json.dumps(node['target'])} {node['html'][:200]}\n    {summary}")
+    for element in violation["nodes"]:
+        summary = element["failureSummary"].replace("\n", " ")
+        lines.append(f"  {json.dumps(element['target'])} {element['html'][:200]}\n    {summary}")
     return lines
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shutil
 import subprocess
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -12,9 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.debian import unpacked
-from tests.support.npm import kept_folder
 from tests.support.pages import block
+from tests.support.tools import find_program
 
 SETTINGS = block("docs/deployment.md", "frontend senders").text
 STOP_SECONDS = 20.0
@@ -56,12 +54,6 @@ def _file(folder: Path, settings: str) -> Path:
 
 
 @pytest.fixture(scope="session")
-def haproxy(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> HAProxy:
-    """The program, fetched if need be. Skips the test where it cannot be had."""
-    environment = {"PATH": os.defpath}
-    own = shutil.which("haproxy")
-    if own is not None:
-        return HAProxy(own, environment)
-    root = unpacked("haproxy", kept_folder("haproxy", request.config, tmp_path_factory))
-    libraries = ":".join(map(str, (root / "usr" / "lib").glob("*-linux-gnu*")))
-    return HAProxy(str(root / "usr" / "sbin" / "haproxy"), environment | {"LD_LIBRARY_PATH": libraries})
+def haproxy():
+    program = find_program("haproxy")
+    return HAProxy(str(program.path), {"PATH": os.defpath, **program.environment})

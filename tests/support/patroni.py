@@ -30,12 +30,11 @@ import pytest
 from relay.embedded.account import Runner, Way, current_account, service_account
 from relay.embedded.postmaster import look_up, read_pid_file, wait_until
 from relay.embedded.programs import find_programs
-from tests.support.debian import unpacked
 from tests.support.installation import LOOPBACK, NotInTime, children, eventually, free_port, kill
-from tests.support.npm import kept_folder
 from tests.support.postgres import throwaway_folder
 from tests.support.prometheus import read_yaml
 from tests.support.servers import DATABASE, Servers
+from tests.support.tools import find_program
 
 ROOT = Path(__file__).parents[2]
 OPS = ROOT / "ops" / "patroni"
@@ -59,7 +58,7 @@ class Tools:
     runner: Runner
 
 
-def find_tools(config: pytest.Config, factory: pytest.TempPathFactory) -> Tools:
+def find_tools() -> Tools:
     """Patroni from `make test-ha`'s environment or the machine's, etcd from the machine or Debian's package.
 
     Skips the test where one cannot be had.
@@ -68,10 +67,7 @@ def find_tools(config: pytest.Config, factory: pytest.TempPathFactory) -> Tools:
     found = str(made) if made.exists() else shutil.which("patroni")
     if found is None:
         pytest.skip("missing tool: patroni, which `make test-ha` installs")
-    etcd = shutil.which("etcd")
-    if etcd is None:
-        etcd = str(unpacked("etcd-server", kept_folder("etcd", config, factory)) / "usr" / "bin" / "etcd")
-    return Tools(Path(found), Path(etcd), find_runner())
+    return Tools(Path(found), find_program("etcd", kind="etcd").path, find_runner())
 
 
 def find_runner() -> Runner:

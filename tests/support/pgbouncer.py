@@ -9,12 +9,10 @@ from __future__ import annotations
 import contextlib
 import os
 import re
-import shutil
 import signal
 import socket
 import subprocess
 from collections.abc import Mapping
-from dataclasses import dataclass
 from pathlib import Path
 from types import TracebackType
 from typing import Self
@@ -25,31 +23,16 @@ import pytest
 from relay.embedded.account import Runner, Way, current_account, service_account
 from relay.embedded.postmaster import wait_until
 from relay.embedded.programs import find_programs
-from tests.support.debian import unpacked
 from tests.support.installation import LOOPBACK, free_port, kill
-from tests.support.npm import kept_folder
+from tests.support.tools import Program, find_program
 
 SETTINGS = Path(__file__).parents[2] / "ops" / "pgbouncer" / "pgbouncer.ini"
 SECONDS = 30.0
 
 
-@dataclass(frozen=True, slots=True)
-class Program:
-    """Where it is, and where the libraries are that came with it."""
-
-    path: Path
-    libraries: Path | None
-
-
 @pytest.fixture(scope="session")
-def pgbouncer_program(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Program:
-    """PgBouncer, fetched if need be. Skips the test where it cannot be had."""
-    for own in (shutil.which("pgbouncer"), "/usr/sbin/pgbouncer"):
-        if own is not None and Path(own).exists():
-            return Program(Path(own), None)
-    root = unpacked("pgbouncer", kept_folder("pgbouncer", request.config, tmp_path_factory))
-    (libraries,) = (root / "usr" / "lib").glob("*-linux-gnu*")
-    return Program(root / "usr" / "sbin" / "pgbouncer", libraries)
+def pgbouncer_program():
+    return find_program("pgbouncer")
 
 
 class PgBouncer:
@@ -106,14 +89,13 @@ class PgBouncer:
         """Start it, and return when it takes connections."""
         at_home = current_account() if os.geteuid() else service_account()
         runner = Runner(at_home, find_programs(), Way.READING_ANYWHERE if os.geteuid() == 0 else Way.AS_WE_ARE)
-        libraries = {} if self._program.libraries is None else {"LD_LIBRARY_PATH": str(self._program.libraries)}
         with (self._folder / "log").open("ab") as log:
             self._process = subprocess.Popen(
                 runner.command(str(self._program.path), str(self._folder / "pgbouncer.ini")),
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=subprocess.STDOUT,
-                env={"PATH": os.defpath, "HOME": str(self._folder), **libraries},
+                env={"PATH": os.defpath, "HOME": str(self._folder), **self._program.environment},
                 start_new_session=True,
             )
         assert wait_until(self._listens, SECONDS), (self._folder / "log").read_text()

@@ -20,8 +20,8 @@ from relay.embedded.lock import Lock
 from relay.embedded.postmaster import Postmaster
 from tests.support.installation import children, kill
 
-RELAXED = {"fsync": "off", "full_page_writes": "off"}
-"""Commits behave as ever, but for a loss of power."""
+RELAXED = {"fsync": "off", "full_page_writes": "off", "scram_iterations": "1"}
+"""Commits survive anything but a power loss, and logins skip the deliberately slow password hashing."""
 
 _REPLICAS = ("r1", "r2", "r3")
 _PREFIX = "relay-test-servers-"

@@ -1,6 +1,6 @@
 """Receivers around the vendors' own libraries, each a process; their programs are in `tests/support/receiving`.
 
-Owns which library speaks which signature profile, the versions from npm, and the handle that tests hold. All processes
+Owns which library speaks which signature profile, and the handle that tests hold. All processes
 end with the block that started them: their stdin is a pipe from it.
 """
 
@@ -11,7 +11,7 @@ import json
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -21,14 +21,11 @@ from typing import Any
 import httpx
 
 from tests.support.installation import TRUSTING_NOBODY
-from tests.support.npm import find_node, install
-from tests.support.run import once
+from tests.support.tools import node, node_modules
 
 PROGRAMS = Path(__file__).parent / "receiving"
 START_SECONDS = 60.0
 STOP_SECONDS = 20.0
-
-NPM_PACKAGES = ("standardwebhooks@1.1.1", "stripe@23.1.0", "@octokit/webhooks-methods@6.0.0")
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,10 +91,10 @@ class Hook:
 class Vendors:
     """The receivers that run, by library; started when first asked for."""
 
-    def __init__(self, stack: ExitStack, npm_folder: Callable[[], Path]) -> None:
+    def __init__(self, stack: ExitStack, directory: Path) -> None:
         self._stack = stack
         self._client = stack.enter_context(httpx.Client(timeout=30.0, trust_env=False, verify=TRUSTING_NOBODY))
-        self._npm_folder = npm_folder
+        self._directory = directory
         self._urls: dict[tuple[str, str], str] = {}
 
     def hook(self, library: Library, name: str) -> Hook:
@@ -116,10 +113,11 @@ class Vendors:
     def _command(self, registry: str, name: str) -> list[str]:
         if registry != "npm":
             return [sys.executable, "-I", str(PROGRAMS / "receiver.py"), name]
-        folder, node = install(self._npm_folder(), NPM_PACKAGES), find_node().node
-        program = folder / "receiver.mjs"  # libraries are looked for from where the program stands
-        once(f"program{program}".replace("/", "-"), lambda: str(shutil.copyfile(PROGRAMS / "receiver.mjs", program)))
-        return [*node, str(program), name]
+        program = self._directory / "receiver.mjs"
+        if not program.exists():  # Node.js resolves packages from the program's own directory.
+            (self._directory / "node_modules").symlink_to(node_modules())
+            shutil.copyfile(PROGRAMS / "receiver.mjs", program)
+        return [node(), str(program), name]
 
 
 @contextmanager

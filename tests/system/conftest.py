@@ -21,7 +21,6 @@ from tests.support.cluster import Cluster
 from tests.support.database import Server
 from tests.support.github_payloads import Payload, read_payloads
 from tests.support.installation import Installation, Service
-from tests.support.npm import kept_folder
 from tests.support.postgres import throwaway_server
 from tests.support.programs import Programs, find_programs
 from tests.support.receiver import Receiver
@@ -163,9 +162,9 @@ def on_three(
 
 
 @pytest.fixture(scope="session")
-def programs(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Programs:
+def programs() -> Programs:
     """Prometheus and promtool."""
-    return find_programs(request.config, tmp_path_factory)
+    return find_programs()
 
 
 @pytest.fixture
@@ -214,13 +213,13 @@ def running(
 
 
 @pytest.fixture(scope="session")
-def vendors(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Vendors]:
+def vendors(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Vendors]:
     """The receivers around the vendors' own libraries."""
     with ExitStack() as stack:
-        yield Vendors(stack, lambda: kept_folder("vendors", request.config, tmp_path_factory))
+        yield Vendors(stack, tmp_path_factory.mktemp("vendors"))
 
 
 @pytest.fixture(scope="session")
-def payloads(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> list[Payload]:
+def payloads() -> list[Payload]:
     """What GitHub sent."""
-    return read_payloads(kept_folder("github-payloads", request.config, tmp_path_factory))
+    return read_payloads()

@@ -23,6 +23,9 @@ from relay.store.vault import new_key
 from tests.docs.tree import ROOT, SOURCE, project_files
 from tests.support.containers import Stage, dockerfile
 from tests.support.database import Server
+from tests.support.tools import downloaded
+
+pytestmark = pytest.mark.slow
 
 STEP_SECONDS = 600.0
 COMMAND_SECONDS = 60.0
@@ -48,20 +51,19 @@ def _copy(words: list[str], folder: Path, made: Path) -> None:
 
 
 def _build(stage: Stage, folder: Path) -> Path:
-    """Take the builder's steps; answers the folder that they make for /opt/relay. Skips where there is no registry."""
+    """Take the builder's steps; answers the folder that they make for /opt/relay."""
     made, source, system = folder / "made", folder / "src", folder / "system"
+    wheels = downloaded("wheels")
     source.mkdir()
     subprocess.run([sys.executable, "-m", "venv", system], check=True, timeout=STEP_SECONDS)
     environment = {**os.environ, **stage.environment, "PATH": f"{system / 'bin'}:{os.environ['PATH']}"}
-    del environment["PIP_NO_CACHE_DIR"]  # what a layer must not keep saves a test its time
+    environment |= {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": str(wheels)}
     for instruction, words in stage.steps:
         if instruction == "COPY":
             _copy(shlex.split(words), source, made)
         elif instruction == "RUN":
             step = words.replace("/opt/relay", str(made))
             done = _run("sh", "-euc", step, environment=environment, folder=source)
-            if done.returncode and re.search(r"connection|Could not find a version", done.stderr):
-                pytest.skip(f"missing tool: a package registry ({done.stderr.strip().splitlines()[-1]})")
             assert done.returncode == 0, f"{step}\n{done.stderr}"
     return made
 

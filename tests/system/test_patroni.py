@@ -151,9 +151,9 @@ def tell(line: str) -> None:
 
 
 @pytest.fixture(scope="module")
-def nodes(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Patroni]:
+def nodes() -> Iterator[Patroni]:
     """The nodes, for all tests here; each leaves them whole."""
-    with patroni_nodes(find_tools(request.config, tmp_path_factory)) as running:
+    with patroni_nodes(find_tools()) as running:
         yield running
 
 

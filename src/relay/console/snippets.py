@@ -1,8 +1,8 @@
 """What a receiver needs to know that a request came from Relay: lines to copy, for the endpoint's signature profile.
 
 Owns the choice. The lines themselves are those of README.md and docs/receivers.md, where the tests run them; the files
-in `receivers` are made from these by `python -m tests.docs.generated`. Invariant: a secret stands in them only where it
-is handed in, which is where it was made.
+in `receivers` are made from these by `python -m scripts.generate_docs`. Invariant: a secret stands in them only where
+it is handed in, which is where it was made.
 """
 
 from __future__ import annotations

@@ -23,15 +23,15 @@ expect.set_options(timeout=ANSWER_MS)
 
 
 @pytest.fixture(scope="session")
-def browser_program(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> BrowserProgram:
+def browser_program(tmp_path_factory: pytest.TempPathFactory) -> BrowserProgram:
     """Where the browser is. Skips the test where it cannot be had."""
-    return find_browser(request.config, tmp_path_factory)
+    return find_browser(tmp_path_factory.mktemp("browser"))
 
 
 @pytest.fixture(scope="session")
-def axe_script(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> str:
+def axe_script() -> str:
     """axe-core. Skips the test where it cannot be had."""
-    return axe_source(request.config, tmp_path_factory)
+    return axe_source()
 
 
 @pytest.fixture

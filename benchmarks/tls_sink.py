@@ -1,4 +1,4 @@
-"""The sink with TLS: `python -m tests.loadtest.tls_sink`, with the certificate and the key as its first arguments.
+"""The sink with TLS: `python -m benchmarks.tls_sink`, with the certificate and the key as its first arguments.
 
 Owns the listening with TLS; all else is the sink's.
 """

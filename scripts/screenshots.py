@@ -1,4 +1,4 @@
-"""Pictures of the console for README and docs: `make screenshots`, or `python -m tests.console.screenshots`.
+"""Pictures of the console for README and docs: `make screenshots`, or `python -m scripts.screenshots`.
 
 Owns which pages are shown, and how large. They are of a real Relay with real deliveries, as every test of the console
 looks at it. Invariant: a picture is small enough to stand in a repository.
@@ -20,7 +20,7 @@ from playwright.async_api import Browser
 from relay.store.database import Database
 from tests.console.browser.conftest import sign_in
 from tests.docs.tree import ROOT
-from tests.support.browser import DARK, LIGHT, PHONE, BrowserProgram, find_own, running, watched
+from tests.support.browser import DARK, LIGHT, PHONE, find_browser, running, watched
 from tests.support.installation import eventually
 from tests.support.scene import SEEN_SECONDS, Scene, scene_of_its_own
 
@@ -129,26 +129,22 @@ def _go_on(scene: Scene) -> None:
         scene.send(kind)
 
 
-async def run(scene: Scene, program: BrowserProgram, folder: Path) -> list[Path]:
+async def run(scene: Scene, folder: Path) -> list[Path]:
     """Take all pictures; answers where they are."""
     await settle(scene)
     with tempfile.TemporaryDirectory(prefix="relay-browser-") as home:
-        async with running(program, Path(home)) as browser:
+        async with running(find_browser(Path(home)), Path(home)) as browser:
             return [path for look in LOOKS for path in await take(scene, browser, look, folder)]
 
 
 def main() -> int:
     """Write the pictures; exit code 1 where one is too large."""
-    program = find_own()
-    if program is None:
-        print("there is no Chromium or Chrome on the PATH")  # noqa: T201 # this is what the command is for
-        return 1
     FOLDER.mkdir(exist_ok=True)
     with scene_of_its_own() as scene:
-        taken = asyncio.run(run(scene, program, FOLDER))
+        taken = asyncio.run(run(scene, FOLDER))
     for path in taken:
         size = path.stat().st_size
-        print(f"{path.relative_to(ROOT)} {size // 1000} kB")  # noqa: T201 # as above
+        print(f"{path.relative_to(ROOT)} {size // 1000} kB")  # as above
     return int(any(path.stat().st_size > MOST_BYTES for path in taken))
 
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from tests.loadtest.claim_simulation import CLAIM_MS, Case, Dispatcher, Seen, Simulation
+from benchmarks.claim_simulation import CLAIM_MS, Case, Dispatcher, Seen, Simulation
 
 SMALL = Case(dispatchers=4, cores=4, rate=2_000.0, lanes=200, seconds=0.5)
 

@@ -1,4 +1,4 @@
-"""What the console costs: `make bench-console`, or `python -m tests.console.budget`.
+"""What the console costs: `make bench-console`, or `python -m benchmarks.console`.
 
 Owns the two budgets and how they are measured. A page is asked for over HTTP as a browser does, on a Relay that has
 delivered a million times and in which something goes on; ten live pages are open in a real browser, and what they cost
@@ -28,8 +28,8 @@ from relay.loadtest.accounting import tree_seconds
 from relay.store.database import Database
 from tests.console.browser.conftest import sign_in
 from tests.console.browser.pages import patterns, urls
-from tests.loadtest import past
-from tests.support.browser import BrowserProgram, find_own, running, watched
+from tests.support import past
+from tests.support.browser import find_browser, running, watched
 from tests.support.installation import TRUSTING_NOBODY
 from tests.support.scene import Scene, scene_of_its_own
 
@@ -71,7 +71,7 @@ update receipts r set acked = 0, outcome = null, closed_at = null from died wher
 
 def say(line: str) -> None:
     """A line for whoever watches."""
-    print(line, flush=True)  # noqa: T201 # this is what the command is for
+    print(line, flush=True)  # this is what the command is for
 
 
 @dataclass(frozen=True, slots=True)
@@ -221,13 +221,13 @@ async def measure_live(scene: Scene, browser: Browser, seconds: float) -> bool:
     return is_cheap
 
 
-async def run(scene: Scene, program: BrowserProgram, deliveries: int, seconds: float) -> bool:
+async def run(scene: Scene, deliveries: int, seconds: float) -> bool:
     """Measure; answers whether both budgets are kept."""
     began = time.monotonic()
     await fill(scene, deliveries, one_dead_in=100)
     say(f"{deliveries:,} deliveries in {DAYS} days, one in 100 a dead letter: {time.monotonic() - began:.0f} s\n")
     with tempfile.TemporaryDirectory(prefix="relay-browser-") as home:
-        async with running(program, Path(home)) as browser:
+        async with running(find_browser(Path(home)), Path(home)) as browser:
             cookie = await session_of(scene, browser)
             timed = await time_pages(scene, cookie, known_urls(scene))
             is_cheap = await measure_live(scene, browser, seconds)
@@ -238,16 +238,12 @@ async def run(scene: Scene, program: BrowserProgram, deliveries: int, seconds: f
 
 def main() -> int:
     """Measure; exit code 1 if a budget is missed."""
-    parser = argparse.ArgumentParser(prog="python -m tests.console.budget")
+    parser = argparse.ArgumentParser(prog="python -m benchmarks.console")
     parser.add_argument("--deliveries", type=int, default=1_000_000)
     parser.add_argument("--seconds", type=float, default=30.0)
     asked = parser.parse_args()
-    program = find_own()
-    if program is None:
-        say("there is no Chromium or Chrome on the PATH")
-        return 1
     with scene_of_its_own(KEPT) as scene:
-        return 0 if asyncio.run(run(scene, program, asked.deliveries, asked.seconds)) else 1
+        return 0 if asyncio.run(run(scene, asked.deliveries, asked.seconds)) else 1
 
 
 if __name__ == "__main__":

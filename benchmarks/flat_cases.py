@@ -16,8 +16,8 @@ from relay.loadtest.backlog import Shape
 from relay.loadtest.installation import Installation
 from relay.store.database import Connection, Database
 from relay.store.vault import Vault, new_key
-from tests.loadtest import past
 from tests.store import bulk
+from tests.support import past
 
 FLAT = 1.5
 """How much more a delivery may cost than a plain one, as for claims."""

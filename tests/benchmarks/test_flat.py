@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from tests.loadtest.flat import Drained, Round, Row, rows
-from tests.loadtest.flat_cases import CASES, PLAIN, Case, odd_payload
+from benchmarks.flat import Drained, Round, Row, rows
+from benchmarks.flat_cases import CASES, PLAIN, Case, odd_payload
 
 CASE = Case("wide", "something wide", wanted=1.5)
 FLOORED = Case("slow", "something slow", own_floor=True, wanted=1.25)

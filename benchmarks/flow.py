@@ -1,4 +1,4 @@
-"""What an event costs the server on its way: `make bench-scale`, or `python -m tests.loadtest.flow`.
+"""What an event costs the server on its way: `make bench-scale`, or `python -m benchmarks.flow`.
 
 Owns the counting of log, transactions, connections and processor time while events are appended, drained and posted one
 by one, and that of wake-ups by the number of those who listen.
@@ -43,7 +43,7 @@ where datname = current_database() and application_name like $1 and backend_type
 
 def say(line: str) -> None:
     """A line for whoever watches."""
-    print(line, flush=True)  # noqa: T201 # this is what the command is for
+    print(line, flush=True)  # this is what the command is for
 
 
 @dataclass(slots=True)

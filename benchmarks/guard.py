@@ -1,4 +1,4 @@
-"""A guard against getting slower: `make bench-check` and `make bench-baseline`, or `python -m tests.loadtest.guard`.
+"""A guard against getting slower: `make bench-check` and `make bench-baseline`, or `python -m benchmarks.guard`.
 
 Owns which ratios are compared, by how much each may be worse, and the baseline, `baseline.json` beside this file.
 Microseconds differ from machine to machine and from hour to hour; what travels is how much more than its floor a part
@@ -141,7 +141,7 @@ def compare(baseline: Mapping[str, Recorded], now: Mapping[str, float]) -> list[
 
 def say(line: str) -> None:
     """A line for whoever watches."""
-    print(line, flush=True)  # noqa: T201 # this is what the command is for
+    print(line, flush=True)  # this is what the command is for
 
 
 def faults_of(report: Report) -> list[str]:
@@ -183,7 +183,7 @@ def read() -> dict[str, Recorded]:
 
 def main() -> int:
     """Measure and compare; exit code 1 if anything is worse. With `--write`, make it the baseline instead."""
-    parser = argparse.ArgumentParser(prog="python -m tests.loadtest.guard")
+    parser = argparse.ArgumentParser(prog="python -m benchmarks.guard")
     parser.add_argument("--write", action="store_true", help="make what is measured the baseline")
     parser.add_argument("--runs", type=int, help=f"by default {RUNS}, and {BASELINE_RUNS} for a baseline")
     asked = parser.parse_args()

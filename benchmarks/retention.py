@@ -1,4 +1,4 @@
-"""What retention costs those who work beside it: `make bench-retention`, or `python -m tests.loadtest.retention`.
+"""What retention costs those who work beside it: `make bench-retention`, or `python -m benchmarks.retention`.
 
 Owns what there is to remove, the order of the measurement and its verdict. The same load is put on an installation
 three times; in the middle of the second time, thirty days with a million attempts are dropped, and a day of events is
@@ -25,7 +25,7 @@ from relay.loadtest.times import times_head, times_row
 from relay.store.database import Database
 from relay.store.health import Health
 from relay.store.retention import Retention, Windows
-from tests.loadtest import past
+from tests.support import past
 from tests.support.world import Ear, real_ambient
 
 WANTED = 1.5
@@ -42,7 +42,7 @@ select coalesce(sum(n_dead_tup), 0)::integer from pg_stat_all_tables where relna
 
 def say(line: str) -> None:
     """A line for whoever watches."""
-    print(line, flush=True)  # noqa: T201 # this is what the command is for
+    print(line, flush=True)  # this is what the command is for
 
 
 @dataclass(slots=True)
@@ -124,7 +124,7 @@ async def run(bench: Bench, load: Load, ground: Installation) -> bool:
 
 def main() -> int:
     """Measure; exit code 1 if retention is in the way."""
-    parser = argparse.ArgumentParser(prog="python -m tests.loadtest.retention")
+    parser = argparse.ArgumentParser(prog="python -m benchmarks.retention")
     parser.add_argument("--attempts", type=int, default=1_000_000)
     parser.add_argument("--events", type=int, default=50_000)
     parser.add_argument("--rate", type=float, default=200.0)

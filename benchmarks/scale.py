@@ -1,4 +1,4 @@
-"""What Relay costs among a million endpoints, by counting: `make bench-scale`, or `python -m tests.loadtest.scale`.
+"""What Relay costs among a million endpoints, by counting: `make bench-scale`, or `python -m benchmarks.scale`.
 
 Owns what is counted and the table of it, which `docs/scaling.md` shows. Blocks of the server, bytes and processor time
 are counted, which other work on the machine does not change much; seconds are told only where they are the answer.
@@ -83,7 +83,7 @@ _ASKED: tuple[tuple[str, str, tuple[object, ...]], ...] = (
 
 def say(line: str) -> None:
     """A line for whoever watches."""
-    print(line, flush=True)  # noqa: T201 # this is what the command is for
+    print(line, flush=True)  # this is what the command is for
 
 
 @dataclass(slots=True)
@@ -264,7 +264,7 @@ def table(columns: list[Column]) -> str:
 
 def main() -> int:
     """Count with few endpoints and with many, and print the table."""
-    parser = argparse.ArgumentParser(prog="python -m tests.loadtest.scale")
+    parser = argparse.ArgumentParser(prog="python -m benchmarks.scale")
     parser.add_argument("--endpoints", type=int, nargs="+", default=[1_000, 1_000_000])
     asked = parser.parse_args()
     columns = []

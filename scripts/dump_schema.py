@@ -1,7 +1,7 @@
 """The schema of a database as text that depends on nothing but the migrations.
 
 Owns what is left out: comments, settings of the session, owners, what only newer versions of `pg_dump` write, and the
-day partitions with their indexes, whose names and number depend on the date. `python -m tests.store.schema_dump` writes
+day partitions with their indexes, whose names and number depend on the date. `python -m scripts.dump_schema` writes
 `schema.sql` anew.
 """
 
@@ -18,7 +18,7 @@ from relay.store.database import Database
 from relay.store.migrate import migrate
 from tests.support.postgres import throwaway_server
 
-SCHEMA = Path(__file__).parents[2] / "src" / "relay" / "store" / "schema.sql"
+SCHEMA = Path(__file__).parents[1] / "src" / "relay" / "store" / "schema.sql"
 
 _HEAD = """\
 -- What the migrations produce, in order of kind and name. Written by `make schema`, compared by a test, never run.

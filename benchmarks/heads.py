@@ -1,4 +1,4 @@
-"""What appends of many gateways wait for: `make bench-scale`, or `python -m tests.loadtest.heads`.
+"""What appends of many gateways wait for: `make bench-scale`, or `python -m benchmarks.heads`.
 
 Owns so many appenders on one database, each with one append under way as a gateway has, and what they waited for: the
 heads of the partitions are held until a commit is on the disk, so that positions are gapless and in its order.
@@ -34,7 +34,7 @@ where a.datname = current_database() and a.application_name = 'appends' and a.st
 
 def say(line: str) -> None:
     """A line for whoever watches."""
-    print(line, flush=True)  # noqa: T201 # this is what the command is for
+    print(line, flush=True)  # this is what the command is for
 
 
 @dataclass(slots=True)

@@ -1,4 +1,4 @@
-"""Costs that stay flat: `make bench-flat`, or `python -m tests.loadtest.flat`, `--only NAME` for one case.
+"""Costs that stay flat: `make bench-flat`, or `python -m benchmarks.flat`, `--only NAME` for one case.
 
 Owns the order of the measurements, the table and the verdicts; the cases are `flat_cases`'. A case is drained in turns
 with the plain one: two servers are made ready, and dispatchers drain so much of what the one owes, then of what the
@@ -23,14 +23,14 @@ from unittest.mock import patch
 
 import asyncpg
 
+from benchmarks import horizon
+from benchmarks.flat_cases import CASES, PLAIN, WITHIN_SECONDS, Case, owe, prepare
 from relay.loadtest.accounting import POSTGRES
 from relay.loadtest.bench import bare_client
 from relay.loadtest.children import Child, child
 from relay.loadtest.installation import Installation, installation, sink_url
 from relay.store.database import Database
 from tests.docs.tree import ROOT
-from tests.loadtest import horizon
-from tests.loadtest.flat_cases import CASES, PLAIN, WITHIN_SECONDS, Case, owe, prepare
 from tests.support.certificates import issue
 
 WORKERS = 2
@@ -48,7 +48,7 @@ NOTE = (
 
 def say(line: str) -> None:
     """A line for whoever watches."""
-    print(line, flush=True)  # noqa: T201 # this is what the command is for
+    print(line, flush=True)  # this is what the command is for
 
 
 @dataclass(frozen=True, slots=True)
@@ -201,7 +201,7 @@ async def side(case: Case) -> AsyncIterator[Side]:
             issued = issue(ground.folder, "127.0.0.1")
             authority = issued.authority
             stack.enter_context(trusting(authority))
-            sink = stack.enter_context(child("tests.loadtest.tls_sink", str(issued.certificate), str(issued.key)))
+            sink = stack.enter_context(child("benchmarks.tls_sink", str(issued.certificate), str(issued.key)))
             url = sink_url(sink).replace("http:", "https:")
         else:
             sink = stack.enter_context(child("relay.loadtest.sink"))
@@ -247,7 +247,7 @@ async def measure_horizon(share: float) -> list[Row]:
 def main() -> int:
     """Measure; exit code 1 if a case costs more than wanted."""
     names = [*(case.name for case in CASES), HORIZON]
-    parser = argparse.ArgumentParser(prog="python -m tests.loadtest.flat")
+    parser = argparse.ArgumentParser(prog="python -m benchmarks.flat")
     parser.add_argument("--only", choices=names, action="append", help="a case (may be given several times)")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--share", type=float, default=1.0, help="of all rows, to try the measurement itself")

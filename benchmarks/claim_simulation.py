@@ -1,4 +1,4 @@
-"""How many dispatchers one database feeds: `make simulate-claims`, or `python -m tests.loadtest.claim_simulation`.
+"""How many dispatchers one database feeds: `make simulate-claims`, or `python -m benchmarks.claim_simulation`.
 
 Owns a model of the claims, as small as it can be and still have what decides: the server's cores, the locks of lanes,
 the wake-ups and the pace. Invariant: the same seed gives the same table. What it assumes:
@@ -231,15 +231,15 @@ HEAD = (
 
 def main() -> int:
     """Print the table."""
-    parser = argparse.ArgumentParser(prog="python -m tests.loadtest.claim_simulation")
+    parser = argparse.ArgumentParser(prog="python -m benchmarks.claim_simulation")
     parser.add_argument("--lanes", type=int, default=10_000)
     parser.add_argument("--seconds", type=float, default=4.0)
     parser.add_argument("--seed", type=int, default=1)
     asked = parser.parse_args()
-    print(HEAD)  # noqa: T201 # this is what the command is for
+    print(HEAD)  # this is what the command is for
     for dispatchers, cores, rate, woken in CASES:
         case = Case(dispatchers, cores, rate, asked.lanes, asked.seconds, asked.seed, woken)
-        print(row(case), flush=True)  # noqa: T201 # likewise
+        print(row(case), flush=True)  # likewise
     return 0
 
 

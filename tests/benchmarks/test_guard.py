@@ -6,8 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.loadtest.bench import Report
-from tests.loadtest.guard import (
+from benchmarks.guard import (
     COMMITTED,
     MEASURES,
     MOST_APART,
@@ -22,6 +21,7 @@ from tests.loadtest.guard import (
     read,
     record,
 )
+from relay.loadtest.bench import Report
 from tests.loadtest.reports import COST, REPORT, with_cost, with_drain
 
 BASELINE = record([REPORT])

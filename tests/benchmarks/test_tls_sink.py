@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
+from benchmarks.flat import trusting
 from relay.loadtest.children import child
 from relay.loadtest.sink import RESPONSE
-from tests.loadtest.flat import trusting
 from tests.support.certificates import ServerCertificate, issue
 
 
@@ -24,7 +24,7 @@ def issued(tmp_path: Path) -> ServerCertificate:
 
 async def test_a_sink_with_tls_answers_each_request_of_a_kept_connection(issued: ServerCertificate) -> None:
     context = ssl.create_default_context(cafile=str(issued.authority))
-    with child("tests.loadtest.tls_sink", str(issued.certificate), str(issued.key)) as sink:
+    with child("benchmarks.tls_sink", str(issued.certificate), str(issued.key)) as sink:
         port = sink.line()["port"]
         reader, writer = await asyncio.open_connection("127.0.0.1", port, ssl=context)
         for _ in range(2):

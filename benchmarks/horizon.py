@@ -1,4 +1,4 @@
-"""What an old snapshot costs: `make bench-horizon`, or `python -m tests.loadtest.horizon`.
+"""What an old snapshot costs: `make bench-horizon`, or `python -m benchmarks.horizon`.
 
 Owns the order of the measurement. Dispatchers drain one backlog all the while; in the middle of it a transaction keeps
 a snapshot open, so that nothing that is done with can be cleaned away. Rates are of one run on one machine, and the one
@@ -50,7 +50,7 @@ class Left:
 
 def say(line: str) -> None:
     """A line for whoever watches."""
-    print(line, flush=True)  # noqa: T201 # this is what the command is for
+    print(line, flush=True)  # this is what the command is for
 
 
 @asynccontextmanager
@@ -127,7 +127,7 @@ def mean(values: list[float]) -> float:
 
 def main() -> int:
     """Measure; exit code 1 if too little is left."""
-    parser = argparse.ArgumentParser(prog="python -m tests.loadtest.horizon")
+    parser = argparse.ArgumentParser(prog="python -m benchmarks.horizon")
     parser.add_argument("--events", type=int, default=EVENTS)
     parser.add_argument("--endpoints", type=int, default=10)
     parser.add_argument("--usual-seconds", type=float, default=30.0)

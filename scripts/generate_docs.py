@@ -1,7 +1,7 @@
 """The parts of the documentation that are made from tables in the code, and the way to make them anew.
 
 A part stands between ``<!-- NAME: made by ... -->`` and ``<!-- NAME: end -->``. Its test compares it with
-what the table gives now; ``python -m tests.docs.generated`` writes all of them.
+what the table gives now; ``python -m scripts.generate_docs`` writes all of them.
 """
 
 import re
@@ -21,7 +21,7 @@ from relay.web import problems
 from tests.docs.tree import ROOT
 from tests.support.pages import block
 
-COMMAND = "python -m tests.docs.generated"
+COMMAND = "python -m scripts.generate_docs"
 
 
 @dataclass(frozen=True, slots=True)

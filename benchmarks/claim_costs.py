@@ -1,4 +1,4 @@
-"""What a claim costs per row, beside what it costs in a small queue: `python -m tests.store.claim_costs`.
+"""What a claim costs per row, beside what it costs in a small queue: `python -m benchmarks.claim_costs`.
 
 Owns the shapes that are compared, all on one server in one run, since only ratios travel. The server waits for the disk
 as in earnest.
@@ -105,7 +105,7 @@ async def measure(server: EmbeddedServer) -> bool:
             smallest = min(smallest, row)
         ratio = row / smallest
         fine = fine and ratio <= ALLOWED
-        print(  # noqa: T201 # this is what the command is for
+        print(  # this is what the command is for
             f"{row:7.1f} µs a row  {ratio:5.2f} x  {claimed:5.0f} rows a claim  {shape.title}"
             f"  (measuring the queue: {measured:.0f} ms)",
             flush=True,
