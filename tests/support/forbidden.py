@@ -1,17 +1,22 @@
-"""What must not be reached: the ranges of addresses, the ways to write one of them, and a listener that tells.
+"""Addresses that the egress policy forbids, the ways to spell them, and a listener that counts connections.
 
-The ranges are written down a second time here, from the registries, so that a row lost from the module's tables is
-missed.
+Only `SPELLINGS` may be given to code that connects. Everything else here belongs to other hosts: give it only to the
+pure policy, or to a sender whose socket factory opens nothing.
+
+The ranges are copied from the IANA registries and not from Relay, so that a row lost from Relay's tables fails a test.
 """
 
 from __future__ import annotations
 
 import contextlib
+import errno
 import socket
 import threading
-from ipaddress import ip_address, ip_network
+from ipaddress import ip_network
 from types import TracebackType
 from typing import Self
+
+from tests.support import network
 
 _IPV4 = """
     0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 169.254.0.0/16 172.16.0.0/12 192.0.0.0/24 192.0.2.0/24
@@ -31,27 +36,25 @@ _EMBEDDED = """
     2001:0:4136:e378:8000:63bf:f5ff:fffe ::ffff:0:127.0.0.1
 """
 EMBEDDED = _EMBEDDED.split()
-"""Addresses that carry another one (C27, C30 to C32)."""
+"""IPv6 addresses that embed a forbidden IPv4 address: mapped, compatible, NAT64, 6to4 and Teredo."""
 
 
-def samples(network: str) -> tuple[str, str, str]:
+def samples(cidr: str) -> tuple[str, str, str]:
     """The first, the middle and the last address of a range."""
-    addresses = ip_network(network)
+    addresses = ip_network(cidr)
     return str(addresses[0]), str(addresses[addresses.num_addresses // 2]), str(addresses[-1])
 
 
 _THIS_MACHINE = """
     127.0.0.1 127.0.0.2 127.1.2.3 127.255.255.254 127.1 127.0.1 127.0.0.01 127.00.0.1 127.0.0.1.
     2130706433 0x7f000001 0X7F000001 017700000001 0x7f.0.0.1 0x7f.1 0X7F.0X0.0X0.0X1
-    0177.0.0.1 0177.1 0177.0.0.01 0 00 0x0 0.0.0.0 0.0.0.1 0.1
+    0177.0.0.1 0177.1 0177.0.0.01 0 00 0x0 0.0.0.0
     localhost LOCALHOST LocalHost localhost. a.localhost a.b.localhost. loc%61lhost
-    127%2e0%2e0%2e1 %31%32%37.0.0.1 127.0.0.1%00.example.test
+    127%2e0%2e0%2e1 %31%32%37.0.0.1
     [::1] [0:0:0:0:0:0:0:1] [::0001] [0000::1] [::] [0::0] [::1%lo] [::1%25lo] [::1]. ::1 [[::1]]
     [::ffff:127.0.0.1] [::FFFF:127.0.0.1] [::ffff:7f00:1] [0:0:0:0:0:ffff:7f00:0001] [::ffff:0.0.0.0]
-    [::127.0.0.1] [::7f00:1] [::ffff:0:127.0.0.1] [64:ff9b::127.0.0.1] [64:ff9b::7f00:1] [2002:7f00:1::]
     [127.0.0.1] [::ffff:127.1] [v1.127.0.0.1]
-    user@127.0.0.1 user:pass@127.0.0.1 example.test@127.0.0.1 @127.0.0.1 127.0.0.1\\@example.test
-    example.test#@127.0.0.1
+    user@127.0.0.1 user:pass@127.0.0.1 example.test@127.0.0.1 @127.0.0.1
 """
 _IN_OTHER_CHARACTERS = [
     "\u24d1.localhost",
@@ -63,42 +66,66 @@ _IN_OTHER_CHARACTERS = [
     "127\u30020\uff0e0\uff611",
     "127.0.0.1\t",
 ]
-_OTHERS = """
+SPELLINGS = [*_THIS_MACHINE.split(), *_IN_OTHER_CHARACTERS]
+"""Ways to write this machine as the host of a URL. A connection to any of them stays on the loopback interface.
+
+A broken URL parser could take some of them for hostnames. A test that sends to them therefore needs a scripted resolver
+or the `isolated` marker.
+"""
+
+_FOREIGN = """
     169.254.169.254 0xa9fea9fe 2852039166 169.254.43518 0251.0376.0251.0376 [::ffff:a9fe:a9fe]
     [fd00:ec2::254] 100.100.100.200 192.0.0.192 168.63.129.16
     10.0.0.1 012.0.0.1 172.16.0.1 192.168.0.1 192.168.1 100.64.0.1 [fd00::1] [fe80::1] [fe80::1%25eth0]
+    0.0.0.1 0.1 127.0.0.1%00.example.test 127.0.0.1\\@example.test example.test#@127.0.0.1
+    [::127.0.0.1] [::7f00:1] [::ffff:0:127.0.0.1] [64:ff9b::127.0.0.1] [64:ff9b::7f00:1] [2002:7f00:1::]
 """
-SPELLINGS = [*_THIS_MACHINE.split(), *_IN_OTHER_CHARACTERS, *_OTHERS.split()]
-"""Hosts, as somebody would write them into a url: this machine, metadata services and private networks."""
+FOREIGN_SPELLINGS = _FOREIGN.split()
+"""Hosts that lead away from this machine: metadata services, private networks and tunnels. For the pure policy only."""
+
+_LOOPBACK = ("127.0.0.1", "127.0.0.2", "127.1.2.3", "127.255.255.254", "::1")
+"""Every address to which one of `SPELLINGS` leads."""
 
 
 def own_address() -> str | None:
-    """The address from which this machine speaks to others; None for one that is alone."""
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as speaker:
-        try:
-            speaker.connect(("192.0.2.200", 9))  # sends nothing; the kernel chooses the address to send from
-        except OSError:
-            return None
-        spoken = str(speaker.getsockname()[0])
-    return None if ip_address(spoken).is_loopback else spoken
+    """Return this machine's address outside 127.0.0.0/8, or None outside the tests' network namespace."""
+    return network.OWN_ADDRESS if network.is_isolated() else None
+
+
+def listen_on_one_port(addresses):
+    """Return a listening socket for each address. All of them have the same port."""
+    while True:
+        with contextlib.ExitStack() as opened:
+            listeners, port = [], 0
+            try:
+                for address in addresses:
+                    family = socket.AF_INET6 if ":" in address else socket.AF_INET
+                    listener = socket.create_server((address, port), family=family, backlog=512)
+                    listeners.append(opened.enter_context(listener))
+                    port = listener.getsockname()[1]
+            except OSError as error:
+                if error.errno != errno.EADDRINUSE or not port:
+                    raise
+                continue  # The port was free on the first address only.
+            opened.pop_all()
+            return listeners
 
 
 class Trap:
-    """A listener on every address of this machine, at one port, that counts who connects; a context manager."""
+    """A context manager that counts connections to one port on every loopback address in `SPELLINGS`.
+
+    In the tests' network namespace it also listens on `network.OWN_ADDRESS`, which is on the loopback interface there.
+    """
 
     def __init__(self) -> None:
         self.connections = 0
-        self._listeners = [socket.socket(socket.AF_INET), socket.socket(socket.AF_INET6)]
-        self._listeners[0].bind(("0.0.0.0", 0))
+        self._listeners = listen_on_one_port([*_LOOPBACK, network.OWN_ADDRESS] if network.is_isolated() else _LOOPBACK)
         self.port: int = self._listeners[0].getsockname()[1]
-        self._listeners[1].setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)
-        self._listeners[1].bind(("::", self.port))
         self._changed = threading.Condition()
         self._threads = [threading.Thread(target=self._count, args=(each,)) for each in self._listeners]
 
     def __enter__(self) -> Self:
-        for listener, thread in zip(self._listeners, self._threads, strict=True):
-            listener.listen(128)
+        for thread in self._threads:
             thread.start()
         return self
 
@@ -117,7 +144,7 @@ class Trap:
         """A url that leads here, if the host is this machine."""
         return f"http://{host}:{self.port}/hook"
 
-    def wait_for(self, connections: int, within: float = 10.0) -> None:
+    def wait_for(self, connections: int, within: float = 30.0) -> None:
         """Return once so many have connected. Raises `AssertionError`."""
         with self._changed:
             if not self._changed.wait_for(lambda: self.connections >= connections, within):
