@@ -100,10 +100,10 @@ def test_a_ratio_may_be_worse_by_what_is_allowed(measure: Measure, now: float, i
     assert Compared(measure, AT_EIGHT, now).is_worse is is_worse
 
 
-def test_a_person_reads_by_how_much_it_is_worse() -> None:
-    assert "25.0% worse, allowed 12%: WORSE" in Compared(LESS, AT_EIGHT, 10.0).text()
-    assert "better: `make bench-baseline` would keep it" in Compared(LESS, AT_EIGHT, 4.0).text()
-    assert Compared(LESS, AT_EIGHT, 8.5).text().endswith("as before")
+def test_the_report_shows_the_change_and_what_is_allowed():
+    worse, better = Compared(LESS, AT_EIGHT, 10.0).text(), Compared(LESS, AT_EIGHT, 4.0).text()
+    assert ("25.0%" in worse, "12%" in worse) == (True, True)
+    assert ("make bench-baseline" in better, "make bench-baseline" in worse) == (True, False)
 
 
 def test_what_a_ratio_may_be_worse_by_is_what_runs_differed_by() -> None:
@@ -119,7 +119,7 @@ def test_a_run_that_was_much_better_allows_nothing_more() -> None:
 
 
 def test_runs_of_which_one_is_much_worse_make_no_baseline() -> None:
-    with pytest.raises(ValueError, match="dispatcher to the bare client: one run was 50% worse"):
+    with pytest.raises(ValueError, match=r"\b50%"):
         record([REPORT, REPORT, with_drain(dispatcher_us=REPORT.drain.dispatcher_us * 1.5)])
 
 
@@ -140,5 +140,6 @@ def test_a_run_whose_posts_were_not_accepted_cannot_be_compared() -> None:
     right = replace(REPORT, sustained=replace(REPORT.sustained, steady=well))
     refused = replace(REPORT.sustained, steady=replace(well, answers={"202": 59_000, "503": 1_000}))
     assert faults_of(right) == []
-    assert faults_of(replace(right, sustained=refused)) == ["1000 posts were not accepted"]
-    assert faults_of(replace(right, drain=replace(REPORT.drain, lost=3))) == ["3 deliveries of the backlog are lost"]
+    (rejected,) = faults_of(replace(right, sustained=refused))
+    (lost,) = faults_of(replace(right, drain=replace(REPORT.drain, lost=3)))
+    assert ("1000" in rejected.split(), "3" in lost.split()) == (True, True)

@@ -13,31 +13,29 @@ from tests.support.pages import NOT_RUN, PICTURE, QUERY, RUN, SHELL, Block, all_
 ALL = all_blocks()
 LEAST_REASON = 15
 
-each_block = pytest.mark.parametrize("block", ALL, ids=str)
-
 
 def _is_claimed(block: Block) -> bool:
     """Commands are run with their page, documents are read below, pictures are no code."""
     return bool(block.mark or block.part) or block.language in (SHELL, QUERY, "json", PICTURE)
 
 
-@each_block
-def test_a_block_is_run_or_says_why_not(block: Block) -> None:
-    assert _is_claimed(block), f"{block}: put `<!-- run: tests/… -->` or `<!-- not run: why -->` in front of it"
+def test_every_block_is_run_or_says_why_not():
+    unmarked = [str(block) for block in ALL if not _is_claimed(block)]
+    assert unmarked == [], "put `<!-- run: tests/… -->` or `<!-- not run: why -->` in front of these blocks"
 
 
-@each_block
-def test_a_reason_for_not_running_is_one(block: Block) -> None:
-    if block.mark == NOT_RUN:
-        assert len(block.said) >= LEAST_REASON
-    for path in re.findall(r"\btests/[\w/]+\.py", block.said):
-        assert (ROOT / path).is_file(), f"{block} names {path}"
+def test_every_block_that_is_not_run_gives_a_reason():
+    assert [str(block) for block in ALL if block.mark == NOT_RUN and len(block.said) < LEAST_REASON] == []
 
 
-@each_block
-def test_who_is_said_to_run_a_block_takes_it_from_its_page(block: Block) -> None:
-    if block.mark == RUN:
-        assert block.page in (ROOT / block.said).read_text(), f"{block}: {block.said} does not read the page"
+def test_every_test_file_that_a_block_names_exists():
+    named = {path for block in ALL for path in re.findall(r"\btests/[\w/]+\.py", block.said)}
+    assert {path for path in named if not (ROOT / path).is_file()} == set()
+
+
+def test_the_test_that_runs_a_block_reads_it_from_its_page():
+    run = [block for block in ALL if block.mark == RUN]
+    assert [str(block) for block in run if block.page not in (ROOT / block.said).read_text()] == []
 
 
 @pytest.mark.parametrize("block", [each for each in ALL if each.language == "json"], ids=str)

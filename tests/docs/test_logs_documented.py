@@ -3,6 +3,7 @@
 import ast
 import re
 from collections.abc import Iterator
+from functools import cache
 
 import pytest
 
@@ -21,10 +22,17 @@ from tests.support.facts import DELIVERY, RECEIPT, attempt
 SAYS = {"debug", "info", "warning", "error", "exception", "critical"}
 
 
+@cache
+def syntax_trees():
+    """Parse every module that logs."""
+    texts = {module: module.read_text() for module in modules()}
+    return {module: ast.parse(text) for module, text in texts.items() if re.search(r'[lL]ogger|"fields"', text)}
+
+
 def told_in_place() -> Iterator[tuple[str, ast.Call]]:
     """Yield each call of a logger in the package, with where it stands."""
-    for module in modules():
-        for node in ast.walk(ast.parse(module.read_text())):
+    for module, tree in syntax_trees().items():
+        for node in ast.walk(tree):
             if (
                 isinstance(node, ast.Call)
                 and isinstance(node.func, ast.Attribute)
@@ -37,8 +45,8 @@ def told_in_place() -> Iterator[tuple[str, ast.Call]]:
 
 def field_names() -> Iterator[str]:
     """Yield the keys of each literal that becomes a line's fields: `{"fields": {...}}`, or a name for one."""
-    for module in modules():
-        for function in ast.walk(ast.parse(module.read_text())):
+    for tree in syntax_trees().values():
+        for function in ast.walk(tree):
             if not isinstance(function, ast.FunctionDef | ast.AsyncFunctionDef):
                 continue
             nodes = list(ast.walk(function))
