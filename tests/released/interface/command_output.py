@@ -1,0 +1,161 @@
+"""The exit codes and JSON output of the commands that run to completion.
+
+Each step waits until its deliveries have settled, so the output has the same shape on every run.
+"""
+
+import shlex
+from collections.abc import Iterator
+from typing import Any
+
+from tests.released.interface import program
+from tests.released.interface.facts import Fact, json_paths, json_shape
+from tests.released.interface.instance import Relay
+
+
+class _Recorder:
+    """Runs commands and keeps the facts about their results."""
+
+    def __init__(self, relay: Relay) -> None:
+        self.relay = relay
+        self.facts: list[Fact] = []
+
+    def run(self, command: str, settings: dict[str, str] | None = None, **values: str) -> Any:
+        """Run a command and return its JSON output. `values` fill placeholders, which stay unfilled in the facts."""
+        result = self.run_unrecorded(command, settings, **values)
+        label = " ".join([*(f"{name}={value}" for name, value in (settings or {}).items()), "relay", command]).strip()
+        self.facts.append((f"{label}: exit code", result.exit_code))
+        if not result.stdout.startswith(("{", "[")):
+            return None
+        self.facts += json_shape(f"{label}:", result.json())
+        return result.json()
+
+    def run_unrecorded(self, command: str, settings: dict[str, str] | None = None, **values: str) -> program.Result:
+        arguments = [word.format(**values) for word in shlex.split(command)]
+        return program.run(arguments, self.relay.settings | (settings or {}))
+
+
+def collect(relay: Relay) -> Iterator[Fact]:
+    relay.require_credentials()
+    recorder = _Recorder(relay)
+    for steps in (_doctor, _endpoints, _events, _dead_letters, _schemas, _credentials, _database, _failures, _top):
+        steps(recorder)
+    return iter(recorder.facts)
+
+
+def _doctor(cli: _Recorder) -> None:
+    # A check can time out on a busy machine, which hides the checks that depend on it.
+    def healthy_report() -> dict[str, Any] | None:
+        result = cli.run_unrecorded("doctor")
+        return result.json() if result.exit_code == 0 else None
+
+    report = program.wait_for("exit code 0 from relay doctor", healthy_report, interval=1)
+    cli.facts += json_shape("relay doctor:", report)
+    names = {check["check"] for check in report["checks"]}
+    cli.facts += [(f"relay doctor: check {name}", True) for name in names]
+    cli.run("doctor", {"RELAY_WORKERS": "0"})
+
+
+def _endpoints(cli: _Recorder) -> None:
+    add = (
+        "endpoints add {url} --name managed --type managed --header X-Team:billing --timeout 30 --retry max_attempts=3"
+    )
+    cli.run(add, url=f"{cli.relay.receiver.url}/managed")
+    cli.run("endpoints show managed")
+    cli.run("endpoints list")
+    cli.run("endpoints change managed --rate 50")
+    cli.run("endpoints pause managed")
+    cli.run("endpoints resume managed")
+    cli.run("endpoints rotate-secret managed")
+    cli.run("endpoints test managed")
+    cli.run("endpoints remove managed --yes")
+
+
+def _events(cli: _Recorder) -> None:
+    relay = cli.relay
+    relay.add_endpoint("orders", "/orders")
+    accepted = cli.run("send orders {file} --key order-1", file=relay.write_file("event.json", "{}"))
+    receipt, delivery = accepted["receipt_id"], accepted["deliveries"][0]["id"]
+    relay.wait_for_status(delivery, "delivered")
+    cli.run("receipt {receipt} --watch", receipt=receipt)
+    cli.run("receipt {receipt}", receipt=receipt)
+    cli.run("receipt --consumer orders")
+    cli.run("deliveries orders")
+    cli.run("deliveries {delivery}", delivery=delivery)
+    cli.run("send --batch {valid}", valid=relay.write_file("batch.json", '[{"type": "orders", "payload": {}}]'))
+    cli.run("send --batch {invalid}", invalid=relay.write_file("batch.json", '[{"payload": {}}]'))
+
+
+def _dead_letters(cli: _Recorder) -> None:
+    relay = cli.relay
+    endpoint = relay.add_endpoint("rejecting", "/status/422")
+    accepted = relay.call("POST", "/v1/events", json={"type": "rejecting"})
+    receipt, delivery = accepted["receipt_id"], accepted["deliveries"][0]["id"]
+    relay.wait_for_status(delivery, "dead")
+    cli.run("receipt {dead_receipt} --watch", dead_receipt=receipt)
+    cli.run("dlq list --consumer rejecting")
+    cli.run("dlq redrive --consumer rejecting --dry-run")
+    cli.run("dlq discard --consumer rejecting --dry-run")
+    for command in ("dlq redrive --consumer rejecting", "redrive {receipt}", "redrive {delivery}"):
+        # The pause keeps the next attempt from racing with the command's output.
+        relay.call("POST", f"/v1/endpoints/{endpoint['id']}/pause")
+        cli.run(command, receipt=receipt, delivery=delivery)
+        relay.call("POST", f"/v1/endpoints/{endpoint['id']}/resume")
+        relay.wait_for_status(delivery, "dead")
+    cli.run("dlq discard --consumer rejecting --yes")
+    relay.call("POST", "/v1/events", json={"type": "rejecting"})  # Leave a dead letter for `relay top`.
+
+
+def _schemas(cli: _Recorder) -> None:
+    schema = cli.relay.write_file("schema.json", '{"required": ["amount"]}')
+    cli.run("schemas put invoice/v1 {file}", file=schema)
+    cli.run("schemas list")
+    cli.run("schemas show invoice/v1")
+    cli.run("send invoice {invalid} --json", invalid=schema)
+
+
+def _credentials(cli: _Recorder) -> None:
+    cli.run("tenants create Acme --id acct_acme")
+    cli.run("tenants change acct_acme --strict-schemas")
+    cli.run("tenants list")
+    cli.run("tenants remove acct_acme --yes")
+    cli.run("sources create shop --auth bearer")
+    cli.run("keys create till --scope ingest --source shop")
+    cli.run("keys create local --local")
+    cli.run("keys list")
+    cli.run("keys revoke till --yes")
+    cli.run("sources change shop --auth hmac")
+    cli.run("sources rotate shop")
+    cli.run("sources list")
+    cli.run("sources remove shop --yes")
+    cli.run("audit --all")
+
+
+def _database(cli: _Recorder) -> None:
+    cli.run("migrate")
+    cli.run("verify")
+    cli.run("keys reencrypt")
+    cli.run("config")
+    cli.run("secret-key")
+    cli.run("secret-key --json")
+
+
+def _failures(cli: _Recorder) -> None:
+    for command in ("", "--help", "--version", "unknown", "send", "endpoints list --unknown", "endpoints show unknown"):
+        cli.run(command)
+    cli.run("endpoints remove orders")
+    cli.run("endpoints list", {"RELAY_API_KEY": "unknown"})
+    cli.run("config", {"RELAY_UNKNOWN": "1"})
+    cli.run("config", {"RELAY_WORKERS": "0"})
+
+
+def _top(cli: _Recorder) -> None:
+    # The dispatcher samples the queue periodically. Until then, the output has no dead letters.
+    def complete_overview() -> dict[str, Any] | None:
+        command = "top --once --every 0.2 --metrics {gateway} --metrics {dispatcher}"
+        result = cli.run_unrecorded(command, gateway=cli.relay.ready_line["api"], dispatcher=cli.relay.dispatcher_url)
+        overview = result.json()
+        return overview if result.exit_code == 0 and overview["signals"] and overview["dead_letters"] else None
+
+    overview = program.wait_for("dead letters in relay top", complete_overview, interval=1)
+    # Any rate can be null, so only the keys are stable. OpenAPI describes the members of `signals`.
+    cli.facts += [(f"relay top: {path}", True) for path, _ in json_paths(overview) if not path.startswith("$.signals.")]

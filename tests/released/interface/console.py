@@ -1,0 +1,47 @@
+"""The console's URL paths with their methods, and the query parameters that a bookmark can contain.
+
+The console publishes no list of its routes, so this module probes a fixed list. Add new pages to it before you record a
+release.
+"""
+
+from collections.abc import Iterator
+
+from tests.released.interface.facts import Fact
+from tests.released.interface.instance import Relay
+
+# Paths below /console. The first part of each entry is the prefix of the others.
+_PATHS = [
+    ("", "/", "/overview/live", "/sign-in", "/sign-out", "/events", "/tail", "/tail/live", "/static/{digest}/{name}"),
+    ("/dead-letters", "/redrive", "/redrive/stopped", "/discard", "/discard/stopped"),
+    ("/receipts/{id}", "/live", "/payload", "/redrive", "/discard"),
+    ("/endpoints", "/new"),
+    ("/endpoints/{id}", "/edit", "/pause", "/resume", "/rotate", "/test", "/remove"),
+    ("/settings", "/audit", "/schemas", "/schemas/{type}/{version}"),
+    ("/settings/keys", "/{id}/revoke"),
+    ("/settings/sources", "/{id}/change", "/{id}/rotate", "/{id}/remove"),
+    ("/settings/tenants", "/look", "/{id}/change", "/{id}/remove"),
+]
+
+_PERIOD = "since=2026-01-01T00:00:00Z&until=2026-01-02T00:00:00Z"
+_BOOKMARKS = [
+    "",
+    "/",
+    f"/events?state=open&type=order.*&event_id=1&consumer=demo&{_PERIOD}",
+    "/events?q=demo.hello",
+    f"/dead-letters?consumer=demo&reason=exhausted&type=order.*&{_PERIOD}",
+    "/endpoints?state=paused",
+    "/tail?type=order.*",
+    f"/settings/audit?actor=anonymous&action=key.create&subject=demo&{_PERIOD}",
+]
+
+
+def collect(relay: Relay) -> Iterator[Fact]:
+    for prefix, *suffixes in _PATHS:
+        for suffix in ("", *suffixes):
+            path = f"/console{prefix}{suffix}"
+            # No page accepts PUT, so the response lists the path's methods. The list is empty for an unknown path.
+            allowed = relay.http.put(path.replace("{", "").replace("}", "")).headers.get("allow", "")
+            for method in allowed.replace(",", " ").split():
+                yield f"{path} {method}", True
+    for bookmark in _BOOKMARKS:
+        yield f"/console{bookmark} status", relay.http.get(f"/console{bookmark}").status_code

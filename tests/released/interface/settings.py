@@ -1,0 +1,33 @@
+"""Settings and their defaults, as `relay config --json` prints them."""
+
+from collections.abc import Iterator
+
+from tests.released.interface import program
+from tests.released.interface.facts import Fact
+from tests.released.interface.instance import Relay
+
+# Each of these settings can also be read from the file named by `<setting>_FILE`. `relay config` connects to nothing.
+_SECRETS = {
+    "DATABASE_URL": "postgresql://relay@127.0.0.1/relay",
+    "RELAY_API_POOLER_URL": "postgresql://relay@127.0.0.1/relay",
+    "RELAY_BROKER_URL": "redis://127.0.0.1",
+    "RELAY_SECRET_KEYS": "A" * 43 + "=",
+    "RELAY_API_KEY": "an-example-api-key",
+    "RELAY_TESTKIT_SECRET": "an-example-signing-secret",
+}
+
+
+def collect(relay: Relay) -> Iterator[Fact]:
+    defaults = _values({})
+    for name, value in defaults.items():
+        yield f"{name} default", value
+    for name, value in _values({"RELAY_ALLOW_PRIVATE_ENDPOINTS": "true"}).items():
+        if value != defaults[name]:
+            yield f"{name} with RELAY_ALLOW_PRIVATE_ENDPOINTS=true", value
+    from_files = _values({f"{name}_FILE": relay.write_file(name, value) for name, value in _SECRETS.items()})
+    for name in _SECRETS:
+        yield f"{name}_FILE sets {name}", from_files.get(name) is not None
+
+
+def _values(settings: dict[str, str]) -> dict[str, str | None]:
+    return {row["name"]: row["value"] for row in program.run(["config", "--json"], settings).json()}
