@@ -1,0 +1,34 @@
+"""Record the interface and a database of the installed version of Relay in tests/released/<version>/.
+
+Run it as `python -m scripts.record_release` on the commit that you release. See tests/released/README.md.
+"""
+
+import shutil
+import sys
+import tempfile
+from pathlib import Path
+
+from relay import __version__
+from tests.released import interface
+from tests.released.database import recorder
+
+RELEASES = Path(__file__).resolve().parents[1] / "tests" / "released"
+
+
+def main() -> None:
+    """Record both guards, unless this version is already recorded."""
+    target = RELEASES / __version__
+    if target.exists():
+        sys.exit(f"Relay {__version__} is already recorded in {target}. Raise the version to record a new release.")
+    # Record elsewhere first, so that a failure does not leave an incomplete release behind.
+    with tempfile.TemporaryDirectory() as temporary:
+        staging = Path(temporary) / __version__
+        staging.mkdir()
+        interface.record(staging)
+        recorder.record(staging)
+        shutil.copytree(staging, target)
+    sys.stdout.write(f"Recorded Relay {__version__} in {target}. Commit this directory.\n")
+
+
+if __name__ == "__main__":
+    main()
