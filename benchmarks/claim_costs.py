@@ -14,11 +14,11 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 
-from relay.embedded import EmbeddedServer
-from relay.store.database import Commits, Database
-from relay.store.health import Health
-from relay.store.migrate import migrate
-from relay.store.queue import FIRST_LANE, Queue
+from relay.store.db.database import Commits, Database
+from relay.store.db.migrate import migrate
+from relay.store.maintenance.health import Health
+from relay.store.queue.deliveries import FIRST_LANE, Queue
+from relay.tools.embedded import EmbeddedServer
 from tests.store import bulk
 from tests.store.world import new_id
 from tests.support.database import Server

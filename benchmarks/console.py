@@ -24,8 +24,8 @@ import httpx
 from playwright.async_api import Browser, Page, Request
 
 from relay.console.sessions import COOKIE
-from relay.loadtest.accounting import tree_seconds
-from relay.store.database import Database
+from relay.store.db.database import Database
+from relay.tools.loadtest.measurement.cpu import tree_seconds
 from tests.console.browser.conftest import sign_in
 from tests.console.browser.pages import patterns, urls
 from tests.support import past

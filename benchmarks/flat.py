@@ -25,11 +25,11 @@ import asyncpg
 
 from benchmarks import horizon
 from benchmarks.flat_cases import CASES, PLAIN, WITHIN_SECONDS, Case, owe, prepare
-from relay.loadtest.accounting import POSTGRES
-from relay.loadtest.bench import bare_client
-from relay.loadtest.children import Child, child
-from relay.loadtest.installation import Installation, installation, sink_url
-from relay.store.database import Database
+from relay.store.db.database import Database
+from relay.tools.loadtest.installation import Installation, installation, sink_url
+from relay.tools.loadtest.measurement.cpu import POSTGRES
+from relay.tools.loadtest.processes import Child, child
+from relay.tools.loadtest.scenarios.bench import bare_client
 from tests.docs.tree import ROOT
 from tests.support.certificates import issue
 
@@ -204,7 +204,7 @@ async def side(case: Case) -> AsyncIterator[Side]:
             sink = stack.enter_context(child("benchmarks.tls_sink", str(issued.certificate), str(issued.key)))
             url = sink_url(sink).replace("http:", "https:")
         else:
-            sink = stack.enter_context(child("relay.loadtest.sink"))
+            sink = stack.enter_context(child("relay.tools.loadtest.sink"))
             url = sink_url(sink)
         database = await Database.connect(ground.dsn, name="relay-flat", size=2, within=WITHIN_SECONDS)
         try:

@@ -11,11 +11,11 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from uuid import UUID
 
-from relay.loadtest import backlog
-from relay.loadtest.backlog import Shape
-from relay.loadtest.installation import Installation
-from relay.store.database import Connection, Database
-from relay.store.vault import Vault, new_key
+from relay.store.db.database import Connection, Database
+from relay.store.encryption.vault import Vault, new_key
+from relay.tools.loadtest import backlog
+from relay.tools.loadtest.backlog import Shape
+from relay.tools.loadtest.installation import Installation
 from tests.store import bulk
 from tests.support import past
 

@@ -15,11 +15,11 @@ from dataclasses import dataclass
 
 import asyncpg
 
-from relay.loadtest.backlog import Shape
-from relay.loadtest.children import child
-from relay.loadtest.installation import Installation, installation, sink_url
-from relay.loadtest.steady import Load, measure
-from relay.store.wakeups import CHANNEL
+from relay.store.queue.wakeups import CHANNEL
+from relay.tools.loadtest.backlog import Shape
+from relay.tools.loadtest.installation import Installation, installation, sink_url
+from relay.tools.loadtest.processes import child
+from relay.tools.loadtest.scenarios.steady import Load, measure
 
 EVENTS, ENDPOINTS, PAYLOAD_BYTES = 20_000, 20, 300
 RATE, STEADY_SECONDS = 200.0, 10.0
@@ -95,7 +95,7 @@ async def flow(ground: Installation) -> list[str]:
     try:
         await ground.migrate()
         rows = []
-        with child("relay.loadtest.sink") as sink:
+        with child("relay.tools.loadtest.sink") as sink:
             async with counting(ground, looking) as appended:
                 await ground.fill(sink_url(sink), Shape(EVENTS, ENDPOINTS, PAYLOAD_BYTES))
             rows.append(appended.row("an event appended, in groups of 500", EVENTS))

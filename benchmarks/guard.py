@@ -17,11 +17,11 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from relay.loadtest.accounting import POSTGRES
-from relay.loadtest.backlog import Shape
-from relay.loadtest.bench import Plan, Report, Sustained, run
-from relay.loadtest.bench_report import is_quiet, text
-from relay.loadtest.steady import Load
+from relay.tools.loadtest.backlog import Shape
+from relay.tools.loadtest.measurement.cpu import POSTGRES
+from relay.tools.loadtest.reports.bench import is_quiet, text
+from relay.tools.loadtest.scenarios.bench import Plan, Report, Sustained, run
+from relay.tools.loadtest.scenarios.steady import Load
 
 BASELINE = Path(__file__).with_name("baseline.json")
 RUNS = 3

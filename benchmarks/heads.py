@@ -15,9 +15,9 @@ from dataclasses import dataclass, field
 
 import asyncpg
 
-from relay.loadtest.installation import Installation, installation
-from relay.store.database import Database
-from relay.store.vault import Vault, new_key
+from relay.store.db.database import Database
+from relay.store.encryption.vault import Vault, new_key
+from relay.tools.loadtest.installation import Installation, installation
 from tests.store.world import World, event
 
 APPENDERS = (1, 4, 16, 64)

@@ -18,10 +18,10 @@ from itertools import pairwise
 
 import asyncpg
 
-from relay.loadtest.accounting import tree_seconds
-from relay.loadtest.backlog import Shape
-from relay.loadtest.children import Child, child
-from relay.loadtest.installation import Installation, installation, sink_url
+from relay.tools.loadtest.backlog import Shape
+from relay.tools.loadtest.installation import Installation, installation, sink_url
+from relay.tools.loadtest.measurement.cpu import tree_seconds
+from relay.tools.loadtest.processes import Child, child
 
 EVENTS = 2_500_000
 WANTED = 0.7
@@ -100,7 +100,7 @@ class Running:
 
 async def measure(plan: Plan, ground: Installation) -> Left:
     """Print the rates; answers what is left of them."""
-    with child("relay.loadtest.sink") as sink:
+    with child("relay.tools.loadtest.sink") as sink:
         await ground.fill(sink_url(sink), Shape(plan.events, plan.endpoints, 300))
         with ground.dispatcher(2) as dispatchers:
             running = Running(ground, dispatchers, sink, plan.events)

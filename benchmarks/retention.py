@@ -15,16 +15,16 @@ import time
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 
-from relay.dispatcher.maintainer import Maintainer
-from relay.dispatcher.pruner import Pruner
-from relay.domain.housekeeping import DaysDropped
-from relay.domain.telemetry import LoopHeldUp
-from relay.loadtest.installation import Installation, installation
-from relay.loadtest.steady import Load, measure
-from relay.loadtest.times import times_head, times_row
-from relay.store.database import Database
-from relay.store.health import Health
-from relay.store.retention import Retention, Windows
+from relay.dispatcher.maintenance.partitions import Maintainer
+from relay.dispatcher.maintenance.pruner import Pruner
+from relay.domain.telemetry.events import LoopHeldUp
+from relay.domain.telemetry.maintenance import DaysDropped
+from relay.store.db.database import Database
+from relay.store.maintenance.health import Health
+from relay.store.maintenance.retention import Retention, Windows
+from relay.tools.loadtest.installation import Installation, installation
+from relay.tools.loadtest.reports.latency import times_head, times_row
+from relay.tools.loadtest.scenarios.steady import Load, measure
 from tests.support import past
 from tests.support.world import Ear, real_ambient
 

@@ -19,18 +19,18 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TypeVar
 
-from relay.domain.endpoint import EndpointConfig
-from relay.domain.secret import Secret
-from relay.domain.telemetry import Process
-from relay.loadtest.installation import Installation, installation
-from relay.metrics import Metrics
-from relay.store import statements
-from relay.store.credentials import CredentialReader
-from relay.store.database import Commits, Database
-from relay.store.endpoints import Endpoints
-from relay.store.health import LANES_AT_ONCE
-from relay.store.queue import FIRST_LANE, Queue
-from relay.store.vault import Vault, new_key
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.telemetry.events import Process
+from relay.observability.metrics import Metrics
+from relay.store.auth.snapshot import CredentialReader
+from relay.store.db import statements
+from relay.store.db.database import Commits, Database
+from relay.store.encryption.vault import Vault, new_key
+from relay.store.endpoints.config import Endpoints
+from relay.store.maintenance.health import LANES_AT_ONCE
+from relay.store.queue.deliveries import FIRST_LANE, Queue
+from relay.tools.loadtest.installation import Installation, installation
 from tests.store import bulk
 
 WITHIN_SECONDS = 600.0

@@ -12,7 +12,7 @@ from typing import Any
 
 import uvloop
 
-from relay.loadtest import sink
+from relay.tools.loadtest import sink
 
 
 class _Loop(uvloop.Loop):

@@ -13,9 +13,9 @@ import subprocess
 from pathlib import Path
 from urllib.parse import urlsplit, urlunsplit
 
-from relay.embedded.programs import environment, find_programs
-from relay.store.database import Database
-from relay.store.migrate import migrate
+from relay.store.db.database import Database
+from relay.store.db.migrate import migrate
+from relay.tools.embedded.programs import environment, find_programs
 from tests.support.postgres import throwaway_server
 
 SCHEMA = Path(__file__).parents[1] / "src" / "relay" / "store" / "schema.sql"

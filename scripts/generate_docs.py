@@ -9,15 +9,18 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from relay import __version__, metrics, settings
-from relay.api import calls
+from relay import __version__, settings
 from relay.api.app import description
-from relay.cli import reference as commands
-from relay.console import snippets
-from relay.domain import answers_table, refusals_table, schedule_table, verification
-from relay.loadtest import sweep, sweep_report
-from relay.metrics import glossary
+from relay.api.openapi import curl_examples
+from relay.console.pages.endpoints import snippets
+from relay.domain.events import verification
+from relay.observability import metrics
+from relay.observability.logs import definitions
+from relay.tools.loadtest.reports import sweep as sweep_report
+from relay.tools.loadtest.scenarios import sweep
 from relay.web import problems
+from scripts.docs import cli_reference as commands
+from scripts.docs import rejections_table, responses_table, retry_table
 from tests.docs.tree import ROOT
 from tests.support.pages import block
 
@@ -52,13 +55,13 @@ class Part:
 
 SETTINGS = Part(ROOT / "docs" / "settings.md", "settings", settings.reference)
 METRICS = Part(ROOT / "docs" / "metrics.md", "metrics", metrics.reference)
-LOGS = Part(ROOT / "docs" / "logs.md", "logs", glossary.reference)
+LOGS = Part(ROOT / "docs" / "logs.md", "logs", definitions.reference)
 COMMANDS = Part(ROOT / "docs" / "commands.md", "commands", commands.reference)
 ERROR_CODES = Part(ROOT / "docs" / "errors.md", "errors", problems.reference)
-CALLS = Part(ROOT / "docs" / "http-api.md", "calls", lambda: calls.reference(description(__version__)))
-ANSWERS = Part(ROOT / "docs" / "receivers.md", "answers", answers_table.reference)
-SCHEDULES = Part(ROOT / "docs" / "receivers.md", "schedules", schedule_table.reference)
-REFUSALS = Part(ROOT / "docs" / "sending.md", "refusals", refusals_table.reference)
+CALLS = Part(ROOT / "docs" / "http-api.md", "calls", lambda: curl_examples.reference(description(__version__)))
+ANSWERS = Part(ROOT / "docs" / "receivers.md", "answers", responses_table.reference)
+SCHEDULES = Part(ROOT / "docs" / "receivers.md", "schedules", retry_table.reference)
+REFUSALS = Part(ROOT / "docs" / "sending.md", "refusals", rejections_table.reference)
 FAULTS = Part(ROOT / "docs" / "verify.md", "faults", verification.reference)
 SWEEP_PAGE = ROOT / "docs" / "load-test.md"
 SWEEP_RESULT = SWEEP_PAGE.with_suffix("") / "sweep.json"

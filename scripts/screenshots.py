@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 from PIL import Image
 from playwright.async_api import Browser
 
-from relay.store.database import Database
+from relay.store.db.database import Database
 from tests.console.browser.conftest import sign_in
 from tests.docs.tree import ROOT
 from tests.support.browser import DARK, LIGHT, PHONE, find_browser, running, watched

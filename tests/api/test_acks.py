@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from relay.api import acking
-from relay.api.acking import Acking
-from relay.domain.delivery import DeliveryMove
-from relay.domain.outcome import OutcomeClass
-from relay.domain.telemetry import DeliveriesAcked, ReceiptsClosed
-from relay.store.acks import Ack, AckWanted
-from relay.store.faults import StoreUnavailable
+from relay.api.v1.acks import batcher
+from relay.api.v1.acks.batcher import Acking
+from relay.domain.delivery.lifecycle import DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.telemetry.events import DeliveriesAcked, ReceiptsClosed
+from relay.store.db.errors import StoreUnavailable
+from relay.store.queue.acks import Ack, AckWanted
 from tests.api.world import World, new_id
 from tests.support.administration import TENANT
 from tests.support.asgi import Reply
@@ -169,7 +169,7 @@ async def test_a_database_that_is_away_is_told_to_all_who_wait_at_once(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Else each transaction would wait for it anew, and whoever stands last for all of them."""
-    monkeypatch.setattr(acking, "MOST", 1)
+    monkeypatch.setattr(batcher, "MOST", 1)
     taking: Acking = world.api.state.acking
     asked: list[int] = []
     acknowledge = taking._acks.acknowledge

@@ -13,14 +13,14 @@ import asyncpg
 import pytest
 from fastapi.routing import APIRoute
 
-from relay.domain.audit import Author
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.endpoint import EndpointConfig
-from relay.domain.outcome import OutcomeClass
-from relay.domain.secret import Secret
-from relay.store.endpoints import Endpoints
-from relay.store.faults import StoreRefused
-from relay.store.vault import Vault, new_key
+from relay.domain.auth.audit import Author
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db.errors import StoreRefused
+from relay.store.encryption.vault import Vault, new_key
+from relay.store.endpoints.config import Endpoints
 from tests.api.world import ENDPOINTS, URL, World, new_id
 from tests.support.administration import TENANT, bearer
 from tests.support.asgi import Reply, call

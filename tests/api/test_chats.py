@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from relay.api.deps import ApiDeps
-from relay.domain.backoff import FOR_A_DAY
-from relay.domain.endpoint import Destination
+from relay.domain.delivery.backoff import FOR_A_DAY
+from relay.domain.endpoints.config import Destination
 from relay.domain.ids import ENDPOINT, parse
 from relay.transports.chat import Platforms
 from tests.api.world import ENDPOINTS, JSON, URL, World

@@ -12,8 +12,9 @@ import pytest
 from fastapi.routing import APIRoute
 
 from relay import gateway
-from relay.api import calls, documentation
-from relay.api.examples import BODIES
+from relay.api.openapi import curl_examples
+from relay.api.openapi import document as documentation
+from relay.api.openapi.examples import BODIES
 from relay.web.problems import ERRORS, ErrorCode
 from tests.api.description import DOCUMENT, contents, operations
 from tests.api.world import World
@@ -154,7 +155,7 @@ async def test_the_page_is_for_people(shared_world: World) -> None:
         assert f"<span>{html.escape(operation['summary'])}</span>" in page
         for parameter in operation.get("parameters", ()):
             assert f"<td><code>{parameter['name']}</code>" in page
-    for line in re.findall(r"^curl .*$", calls.reference(DOCUMENT), re.MULTILINE):
+    for line in re.findall(r"^curl .*$", curl_examples.reference(DOCUMENT), re.MULTILINE):
         assert f"<pre>{html.escape(line)}</pre>" in page
 
 

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
-from relay.store import endpoint_health
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.store.endpoints import health as endpoint_health
 from tests.api.world import ENDPOINTS, World
 
 HEALTH = "/v1/endpoint-health"
@@ -78,8 +78,8 @@ async def test_counting_ends_at_a_most(world: World, monkeypatch: pytest.MonkeyP
 
 async def test_rates_of_many_attempts_are_of_the_last_ones_alone(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     """However many dead letters there are beside it, what succeeded lately is the rate."""
-    monkeypatch.setattr("relay.store.endpoint_health.MOST_IN_DETAIL", 3)
-    monkeypatch.setattr("relay.api.endpoint_health_models.MOST_IN_DETAIL", 3)
+    monkeypatch.setattr("relay.store.endpoints.health.MOST_IN_DETAIL", 3)
+    monkeypatch.setattr("relay.api.v1.endpoint_health.models.MOST_IN_DETAIL", 3)
     endpoint = await world.create(name="ledger")
     for _ in range(4):
         await attempted(world, DeliveryMove.BURY, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, status_code=422)
@@ -93,7 +93,7 @@ async def test_rates_of_many_attempts_are_of_the_last_ones_alone(world: World, m
 async def test_the_attempts_of_what_is_tried_again_are_found_behind_a_backlog(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("relay.store.endpoint_health.MOST_IN_DETAIL", 2)
+    monkeypatch.setattr("relay.store.endpoints.health.MOST_IN_DETAIL", 2)
     endpoint = await world.create(name="ledger")
     await attempted(world, DeliveryMove.RETRY, OutcomeClass.RETRYABLE, reason="unreachable", status_code=None)
     await world.post_batch(10)

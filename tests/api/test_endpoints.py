@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from relay.api import endpoint_rules
+from relay.api.v1.endpoints import validation
 from relay.domain import ids
-from relay.domain.delivery import DeadReason
-from relay.domain.endpoint import Destination
-from relay.domain.telemetry import DeadLettered
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.endpoints.config import Destination
+from relay.domain.telemetry.events import DeadLettered
 from tests.api.world import ENDPOINTS, URL, World, new_id
 from tests.support.odd_urls import REFUSED
 
@@ -186,7 +186,7 @@ async def test_a_name_belongs_to_one_endpoint(world: World) -> None:
 
 async def test_a_drawn_name_that_is_taken_is_drawn_anew(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     names = iter(["one", "one", "two"])
-    monkeypatch.setattr(endpoint_rules, "_name_for", lambda *_: next(names))
+    monkeypatch.setattr(validation, "_name_for", lambda *_: next(names))
     assert [(await world.create())["name"] for _ in range(2)] == ["one", "two"]
 
 

@@ -13,10 +13,10 @@ import asyncpg
 import pytest
 
 from relay.api import readiness
-from relay.store import health as health_of_the_store
-from relay.store.database import Database
-from relay.store.health import DISPATCHER, GATEWAY, Health, LateLook
-from relay.store.queue import FIRST_LANE
+from relay.store.db.database import Database
+from relay.store.maintenance import health as health_of_the_store
+from relay.store.maintenance.health import DISPATCHER, GATEWAY, Health, LateLook
+from relay.store.queue.deliveries import FIRST_LANE
 from tests.api.world import World, new_id
 from tests.support.quorum import barrier_of_one
 from tests.support.world import real_ambient

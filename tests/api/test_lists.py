@@ -9,9 +9,9 @@ from urllib.parse import quote, urlencode
 import pytest
 
 from relay.api.filters import read_instant
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
-from relay.store.queue import FIRST_LANE
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.store.queue.deliveries import FIRST_LANE
 from tests.api.world import ENDPOINTS, World, new_id
 
 RECEIPTS = "/v1/receipts"

@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from relay.domain.telemetry import QuorumLost, QuorumRegained
+from relay.domain.telemetry.events import QuorumLost, QuorumRegained
 from tests.api.world import ENDPOINTS, URL, World
 from tests.support.cluster import Cluster
 

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
 from tests.api.world import ENDPOINTS, JSON, World
 from tests.support.asgi import call
 

@@ -11,12 +11,12 @@ from typing import Any
 
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
-from relay.domain.receipt import ReceiptOutcome
-from relay.domain.telemetry import IdempotentReplay, ReceiptsClosed, ReceiptsRedriven
-from relay.store.redrive import Redrive, Redrives
-from relay.store.request_keys import KeptAnswer, RequestKey
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import IdempotentReplay, ReceiptsClosed, ReceiptsRedriven
+from relay.store.dead_letters.idempotency import KeptAnswer, RequestKey
+from relay.store.dead_letters.redrive import Redrive, Redrives
 from tests.api.world import ENDPOINTS, JSON, World
 from tests.support.asgi import Reply, call
 

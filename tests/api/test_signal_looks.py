@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
-from relay.api.signal_looks import Looks
-from relay.store.database import Database
-from relay.store.faults import StoreUnavailable
-from relay.store.signals import Signals, SignalsRead
+from relay.api.v1.signals.cache import Looks
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.history.signals import Signals, SignalsRead
 from tests.support.world import real_ambient
 
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from relay.domain import ids
-from relay.domain.credentials import Proof
+from relay.domain.auth.credentials import Proof
 from tests.api.world import JSON, World
 from tests.support.administration import bearer, signed
 from tests.support.asgi import Reply, call

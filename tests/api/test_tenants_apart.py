@@ -9,8 +9,8 @@ from urllib.parse import unquote
 import pytest
 
 from relay.domain import ids
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
 from tests.api.description import operations
 from tests.api.world import JSON, World, new_id
 from tests.support.administration import bearer

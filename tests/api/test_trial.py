@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from relay.domain.delivery import DeliveryMove
-from relay.domain.outcome import OutcomeClass
+from relay.domain.delivery.lifecycle import DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
 from tests.api.world import ENDPOINTS, World
 
 

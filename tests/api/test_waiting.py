@@ -11,10 +11,10 @@ from uuid import UUID
 import httpx
 import pytest
 
-from relay.api.waiting import Waiting
-from relay.domain.delivery import DeliveryMove
-from relay.domain.outcome import OutcomeClass
-from relay.store.receipts import Receipts
+from relay.api.v1.receipts.waiting import Waiting
+from relay.domain.delivery.lifecycle import DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.store.history.receipts import Receipts
 from relay.web.problems import Refused
 from tests.api.world import World
 from tests.support.asgi import served

@@ -23,11 +23,11 @@ from schemathesis.specs.openapi.checks import (
     unsupported_method,
 )
 
-from relay.api.receipts import LONGEST_WAIT_SECONDS
+from relay.api.v1.receipts.routes import LONGEST_WAIT_SECONDS
 from relay.domain import ids
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
-from relay.store.health import DISPATCHER
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.store.maintenance.health import DISPATCHER
 from tests.api.description import DOCUMENT
 from tests.api.world import ENDPOINTS, World, new_id
 from tests.support.administration import bearer

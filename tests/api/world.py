@@ -21,38 +21,38 @@ from starlette.types import ASGIApp
 
 from relay.api import ApiDeps, EndpointLimits, create_api
 from relay.domain import ids
-from relay.domain.attempt import AttemptRecord
-from relay.domain.backoff import DEFAULT
-from relay.domain.delivery import ClaimedDelivery, DeadReason, DeliveryMove
-from relay.domain.egress import EgressPolicy
-from relay.domain.outcome import OutcomeClass
-from relay.domain.sending import Phases
+from relay.domain.delivery.attempt import AttemptRecord
+from relay.domain.delivery.backoff import DEFAULT
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.delivery.request import Phases
+from relay.domain.egress.policy import EgressPolicy
 from relay.gateway import IngestLimits, Rulebook, Senders, create_gateway
-from relay.store.acks import Acks
-from relay.store.audit import Audit
-from relay.store.barrier import NAME as BARRIER
-from relay.store.barrier import Barrier
-from relay.store.database import Commits, Database
-from relay.store.dead_letters import DeadLetters
-from relay.store.endpoint_health import EndpointsHealth
-from relay.store.endpoints import Destinations, Endpoints
-from relay.store.health import Health
-from relay.store.history import History
-from relay.store.issuer import Issuer
-from relay.store.journal import Journal
-from relay.store.queue import FIRST_LANE, Queue
-from relay.store.receipts import Receipts
-from relay.store.redrive import Redrives
-from relay.store.schemas import Schemas
-from relay.store.signals import Signals
-from relay.store.signed_requests import SignedRequests
-from relay.store.vault import Vault, new_key
-from relay.store.wakeups import WakeupSender
+from relay.sandbox.pool import Judge
+from relay.store.auth.audit import Audit
+from relay.store.auth.credentials import Issuer
+from relay.store.auth.signed_requests import SignedRequests
+from relay.store.db.database import Commits, Database
+from relay.store.dead_letters.listing import DeadLetters
+from relay.store.dead_letters.redrive import Redrives
+from relay.store.encryption.vault import Vault, new_key
+from relay.store.endpoints.config import Destinations, Endpoints
+from relay.store.endpoints.health import EndpointsHealth
+from relay.store.history.listing import History
+from relay.store.history.receipts import Receipts
+from relay.store.history.signals import Signals
+from relay.store.journal.append import Journal
+from relay.store.journal.schemas import Schemas
+from relay.store.maintenance.health import Health
+from relay.store.queue.acks import Acks
+from relay.store.queue.deliveries import FIRST_LANE, Queue
+from relay.store.queue.wakeups import WakeupSender
+from relay.store.replication.barrier import NAME as BARRIER
+from relay.store.replication.barrier import Barrier
 from relay.transports.chat import Platforms
-from relay.web.judging import Judge
-from relay.web.once import Once
-from relay.web.proving import Prover
-from relay.web.serving import by_path
+from relay.web.auth.authenticator import Prover
+from relay.web.auth.replay_guard import Once
+from relay.web.middleware import by_path
 from tests.support.administration import Administration, prover_of
 from tests.support.asgi import Reply, call
 from tests.support.world import Ear, real_ambient

@@ -11,10 +11,10 @@ from functools import partial
 
 import pytest
 
-from relay.app import accepting
-from relay.app.accepting import Acceptor
-from relay.app.listening import listen
+from relay.process.sockets import listen
 from relay.settings import Bind
+from relay.web.server import acceptor as accepting
+from relay.web.server.acceptor import Acceptor
 
 PATIENCE_SECONDS = 20.0
 

@@ -25,15 +25,15 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from relay.app import peers
-from relay.app.faults import CannotRun
-from relay.app.listening import address_of, listen
-from relay.app.peers import Peers
-from relay.app.serving import NOBODYS, serve
-from relay.app.tls import Tls, tls_of
-from relay.domain.certificate import fingerprint_of
+from relay.domain.auth.certificate import fingerprint_of
+from relay.process.errors import CannotRun
+from relay.process.sockets import address_of, listen
 from relay.settings import Bind, read
-from relay.web.certificates import LONGEST_HEADER, Unreadable
+from relay.web.auth.certificates import LONGEST_HEADER, Unreadable
+from relay.web.server import peers
+from relay.web.server.peers import Peers
+from relay.web.server.server import NOBODYS, serve
+from relay.web.server.tls import Tls, tls_of
 from tests.api.world import World
 from tests.support.administration import Made, bearer, signed
 from tests.support.certificates import (

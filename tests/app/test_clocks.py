@@ -8,11 +8,11 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from relay.app.clocks import comparing
-from relay.domain.telemetry import ClockCompared, Happening
-from relay.store.database import Database
-from relay.store.faults import StoreUnavailable
-from relay.store.health import Health
+from relay.app.wiring.clock_skew import comparing
+from relay.domain.telemetry.events import ClockCompared, Happening
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.maintenance.health import Health
 from tests.support.world import real_ambient
 
 DEADLINE = 30.0

@@ -13,10 +13,10 @@ import httpx
 import pytest
 
 from relay.app.connections import MOST, SPARE, check_connections, of_everything, of_server
-from relay.app.faults import CannotRun
-from relay.embedded import running_dsn
+from relay.process.errors import CannotRun
 from relay.settings import Settings, read
-from relay.store.database import Database
+from relay.store.db.database import Database
+from relay.tools.embedded import running_dsn
 from tests.support.installation import START_SECONDS, Installation, Service, add_endpoint, eventually, post
 
 RESERVED = 3

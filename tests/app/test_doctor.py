@@ -21,25 +21,25 @@ import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
-from relay.app.doctor import Finding, Level, examine, findings, machine, receivers
-from relay.app.doctor.clocks import compare
-from relay.app.doctor.database import _version as judge_version
-from relay.app.doctor.findings import bounded
-from relay.app.doctor.gateway import examine_gateway
-from relay.app.doctor.receivers import examine_receivers
-from relay.app.doctor.standing import examine_standing
-from relay.app.reencryption import reencrypt
-from relay.domain.chat import transport_of
-from relay.domain.endpoint import EndpointConfig
-from relay.domain.secret import Secret
-from relay.sender import NoAuthorities
+from relay.admin.doctor import Finding, Level, examine, findings, machine, receivers
+from relay.admin.doctor.backlog import examine_standing
+from relay.admin.doctor.clocks import compare
+from relay.admin.doctor.database import _version as judge_version
+from relay.admin.doctor.findings import bounded
+from relay.admin.doctor.gateway import examine_gateway
+from relay.admin.doctor.receivers import examine_receivers
+from relay.admin.reencryption import reencrypt
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.chat import transport_of
+from relay.domain.endpoints.config import EndpointConfig
+from relay.net import NoAuthorities
 from relay.settings import Bind, Settings, read
-from relay.store.database import Database
-from relay.store.endpoints import Endpoints
-from relay.store.health import DISPATCHER, Health
-from relay.store.keys import agree_on_keys
-from relay.store.retention import DEFAULT_WINDOWS, Retention
-from relay.store.vault import Vault, new_key
+from relay.store.db.database import Database
+from relay.store.encryption.keys import agree_on_keys
+from relay.store.encryption.vault import Vault, new_key
+from relay.store.endpoints.config import Endpoints
+from relay.store.maintenance.health import DISPATCHER, Health
+from relay.store.maintenance.retention import DEFAULT_WINDOWS, Retention
 from tests.cli.scripted_api import scripted
 from tests.store.test_faults import as_a_guest
 from tests.store.world import World
@@ -465,7 +465,7 @@ def test_the_authorities_of_clients_are_counted_and_a_file_without_any_is_a_faul
 
 def test_authorities_that_have_expired_are_told(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     settings = authorities(tmp_path, certificates.ClientAuthority(tmp_path).path.read_bytes())
-    monkeypatch.setattr("relay.app.doctor.machine.time.time", lambda: 4e9)
+    monkeypatch.setattr("relay.admin.doctor.machine.time.time", lambda: 4e9)
     _, found = machine.examine_certificate(settings)
     assert found.level is Level.WARNING
     assert found.text.startswith("1 of 1 in ")

@@ -8,11 +8,11 @@ from uuid import UUID
 
 import pytest
 
-from relay.app.doctor.broker import examine_broker, examine_strangers
-from relay.app.doctor.findings import Level
+from relay.admin.doctor.broker import examine_broker, examine_strangers
+from relay.admin.doctor.findings import Level
 from relay.broker import RedisStreams, read_address
 from relay.settings import read
-from relay.store.database import Database
+from relay.store.db.database import Database
 from tests.support.dispatching import House
 from tests.support.installation import LOOPBACK, free_port
 from tests.support.stream_server import StreamServer, valkey

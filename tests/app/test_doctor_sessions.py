@@ -9,11 +9,11 @@ from contextlib import AsyncExitStack, asynccontextmanager
 import asyncpg
 import pytest
 
-from relay.app.doctor import sessions
-from relay.app.doctor.findings import Level
-from relay.app.doctor.sessions import examine_connections, examine_locks
+from relay.admin.doctor import sessions
+from relay.admin.doctor.findings import Level
+from relay.admin.doctor.sessions import examine_connections, examine_locks
 from relay.settings import read
-from relay.store.database import Database
+from relay.store.db.database import Database
 from tests.app.test_doctor import examined
 from tests.store.world import World
 

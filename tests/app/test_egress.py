@@ -6,8 +6,8 @@ from ipaddress import ip_address, ip_network
 
 import pytest
 
-from relay.app.egress import policy_of
-from relay.domain.egress import Refusal, RefusalReason, Target, check_url
+from relay.app.wiring.egress import policy_of
+from relay.domain.egress.policy import Refusal, RefusalReason, Target, check_url
 from relay.settings import read
 
 

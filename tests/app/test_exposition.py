@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from relay.app.exposition import dispatcher_http
+from relay.app.wiring.dispatcher_http import dispatcher_http
 from tests.support.asgi import call
 
 

@@ -12,11 +12,11 @@ from urllib.parse import urlsplit
 import pytest
 
 from relay.app import installation
-from relay.app.faults import CannotRun
 from relay.app.installation import KEY_FILE, Installation, check_ready, find, keys_of_folder, read_keys
-from relay.domain.secret import Secret
+from relay.domain.auth.secret import Secret
+from relay.process.errors import CannotRun
 from relay.settings import SettingsError, read
-from relay.store.vault import new_key
+from relay.store.encryption.vault import new_key
 from tests.support.database import Server
 
 KEY = "kfZbZCwrqZg0cxyVZxVGmOn9KdVsz8jzbz8BPzrWmv8="

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from relay.app import interfaces
-from relay.app.egress import policy_of
-from relay.domain.egress import RefusalReason, judge_address
+from relay.app.wiring import interfaces
+from relay.app.wiring.egress import policy_of
+from relay.domain.egress.policy import RefusalReason, judge_address
 from relay.settings import read
 
 IPV4 = """\

@@ -6,8 +6,8 @@ import socket
 
 import pytest
 
-from relay.app.faults import CannotRun
-from relay.app.listening import address_of, listen, url_of
+from relay.process.errors import CannotRun
+from relay.process.sockets import address_of, listen, url_of
 from relay.settings import Bind
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncpg
 import pytest
 
-from relay.app.faults import CannotRun
-from relay.app.local_key import create_local_key
-from relay.domain.credentials import Scope
+from relay.admin.local_key import create_local_key
+from relay.domain.auth.credentials import Scope
+from relay.process.errors import CannotRun
 from relay.settings import read
-from relay.store.vault import new_key
+from relay.store.encryption.vault import new_key
 from tests.support.administration import TENANT
 
 

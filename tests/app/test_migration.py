@@ -9,10 +9,10 @@ import pytest
 
 from relay.app.installation import Installation
 from relay.app.migration import migrate_database
-from relay.domain.secret import Secret
-from relay.store import database as database_module
-from relay.store import migrate
-from relay.store.migrate import Migration, migrations
+from relay.domain.auth.secret import Secret
+from relay.store.db import database as database_module
+from relay.store.db import migrate
+from relay.store.db.migrate import Migration, migrations
 
 LIMIT_SECONDS = 60.0
 SHORT_SECONDS = 1.0

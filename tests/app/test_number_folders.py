@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from relay.app.number_folders import hold, number_folder
+from relay.process.metrics_dir import hold, number_folder
 
 PREFIX = "relay-tried-"
 

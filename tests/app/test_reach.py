@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from relay.app.faults import CannotRun
 from relay.app.installation import check_reach
+from relay.process.errors import CannotRun
 from relay.settings import Bind
-from relay.store.database import Database
-from relay.store.vault import Vault, new_key
+from relay.store.db.database import Database
+from relay.store.encryption.vault import Vault, new_key
 from tests.support.administration import Administration
 
 OPEN = ["0.0.0.0", "::", "192.0.2.1", "relay.example"]

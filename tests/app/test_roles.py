@@ -2,22 +2,22 @@
 
 from __future__ import annotations
 
-from relay.app import watching
-from relay.app.roles import LAST_APPENDS_SECONDS, MARGIN_SECONDS, Role, bounds
+from relay.app.wiring import telemetry
 from relay.broker import redis_streams
-from relay.dispatcher.consumer import LET_GO_SECONDS
+from relay.dispatcher.broker.consumer import LET_GO_SECONDS
 from relay.dispatcher.dispatcher import RECORD_GRACE_SECONDS
 from relay.gateway import APPEND_SECONDS
-from relay.metrics import logs
+from relay.observability.logs import formatting
+from relay.process.roles import LAST_APPENDS_SECONDS, MARGIN_SECONDS, Role, bounds
 from relay.settings import read
-from relay.store.database import CLOSE_SECONDS
+from relay.store.db.database import CLOSE_SECONDS
 
 POOLS = 5
 SENDER_SECONDS = METRICS_SECONDS = 1.0
 
 
 def test_what_a_stopping_worker_waits_for_fits_into_its_margin() -> None:
-    telling = logs.FLUSH_SECONDS + watching.FLUSH_SECONDS
+    telling = formatting.FLUSH_SECONDS + telemetry.FLUSH_SECONDS
     closing = POOLS * CLOSE_SECONDS
     assert LAST_APPENDS_SECONDS + closing + telling < MARGIN_SECONDS
     assert SENDER_SECONDS + RECORD_GRACE_SECONDS + METRICS_SECONDS + closing + telling < MARGIN_SECONDS

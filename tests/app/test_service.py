@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 
-from relay.app.crew import _signal
-from relay.app.faults import CannotRun
-from relay.app.roles import Role
 from relay.app.service import _shared_numbers, sockets_of
 from relay.app.up import Site
+from relay.process.errors import CannotRun
+from relay.process.roles import Role
+from relay.process.worker_pool import _signal
 from relay.settings import read
 from tests.support.installation import LOOPBACK, free_port
 

@@ -14,15 +14,16 @@ import httpx
 import pytest
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from relay.app import listening, serving
-from relay.app.exposition import dispatcher_http
-from relay.app.faults import CannotRun
-from relay.app.listening import address_of, listen
-from relay.app.serving import HEAD_BYTES, serve
-from relay.app.tls import Tls, tls_of
+from relay.app.wiring.dispatcher_http import dispatcher_http
+from relay.process import sockets
+from relay.process.errors import CannotRun
+from relay.process.sockets import address_of, listen
 from relay.settings import Bind, read
-from relay.web.answers import Answer
-from relay.web.exchange import Intake, send_answer
+from relay.web.bodies import Intake, send_answer
+from relay.web.responses import Answer
+from relay.web.server import server as serving
+from relay.web.server.server import HEAD_BYTES, serve
+from relay.web.server.tls import Tls, tls_of
 from tests.support.certificates import issue
 from tests.support.wire import Cut, Wire, request
 
@@ -392,7 +393,7 @@ async def test_a_client_that_says_no_word_of_its_handshake_is_closed_in_time(
 
 
 async def test_an_answer_that_nobody_reads_is_given_up(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(listening, "UNREAD_SECONDS", 0.5)
+    monkeypatch.setattr(sockets, "UNREAD_SECONDS", 0.5)
     over = asyncio.Event()
 
     async def large(_: Scope, __: Receive, send: Send) -> None:

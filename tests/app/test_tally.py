@@ -8,13 +8,20 @@ from dataclasses import replace
 
 import pytest
 
-from relay.app.tally import EVERY_SECONDS, Tally, tallying
-from relay.domain.attempt import AckFact
-from relay.domain.delivery import DeadReason
-from relay.domain.telemetry import AppendCommitted, DeadLettered, DeliveriesAcked, Loop, LoopHeldUp, LoopSucceeded
-from relay.store.database import Database
-from relay.store.faults import StoreUnavailable
-from relay.store.signals import Signals
+from relay.app.wiring.stats_buffer import EVERY_SECONDS, Tally, tallying
+from relay.domain.delivery.attempt import AckFact
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.telemetry.events import (
+    AppendCommitted,
+    DeadLettered,
+    DeliveriesAcked,
+    Loop,
+    LoopHeldUp,
+    LoopSucceeded,
+)
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.history.signals import Signals
 from tests.support.deliveries import new_id
 from tests.support.world import Ear, real_ambient
 

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from relay.app.faults import CannotRun
-from relay.app.taught_secrets import read_taught, write_taught
-from relay.domain.secret import Secret
+from relay.app.receiver_secrets import read_taught, write_taught
+from relay.domain.auth.secret import Secret
+from relay.process.errors import CannotRun
 
 TAUGHT = {"": (Secret("shared"),), "demo": (Secret("newest"), Secret("older"))}
 

@@ -7,7 +7,7 @@ import threading
 
 import pytest
 
-from relay.app.tether import Ready, Refused, Report, WorkerEnd, decode, encode
+from relay.process.control_socket import Ready, Refused, Report, WorkerEnd, decode, encode
 
 PATIENCE_SECONDS = 10.0
 

@@ -13,7 +13,7 @@ from typing import Any
 
 import httpx
 
-from relay.embedded.postmaster import Postmaster
+from relay.tools.embedded.postgres.postmaster import Postmaster
 from tests.support.installation import (
     LOOPBACK,
     START_SECONDS,

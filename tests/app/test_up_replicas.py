@@ -5,8 +5,8 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-from relay.embedded import running_dsn
-from relay.embedded.replication import REPLICAS, is_standby
+from relay.tools.embedded import running_dsn
+from relay.tools.embedded.replication.configuration import REPLICAS, is_standby
 from tests.support.installation import START_SECONDS, Installation, Service, api, eventually, post
 
 EVENT = b'{"type": "invoice.paid"}'

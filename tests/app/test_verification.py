@@ -7,11 +7,11 @@ import resource
 
 import pytest
 
-from relay.app.faults import CannotRun
+from relay.admin.verify import Pace, verify
 from relay.app.installation import Installation
-from relay.app.verification import Pace, verify
-from relay.domain.secret import Secret
-from relay.store.database import Database
+from relay.domain.auth.secret import Secret
+from relay.process.errors import CannotRun
+from relay.store.db.database import Database
 from tests.store import bulk
 from tests.store.world import World, event
 

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from relay.app import worker
-from relay.app.tether import Ready, Refused, WorkerEnd, decode
+from relay.process import worker
+from relay.process.control_socket import Ready, Refused, WorkerEnd, decode
 
 
 @pytest.fixture
@@ -40,8 +40,8 @@ def test_a_worker_that_lacks_a_library_is_refused_in_words_and_does_not_crash() 
     """The broker's client is imported late, in the body."""
     program = """
 import sys
-from relay.app.roles import Role
-from relay.app.worker import main
+from relay.process.roles import Role
+from relay.process.worker import main
 async def body(work):
     import missing_part
 sys.exit(main(Role.DISPATCHER, body, sys.argv[1:]))

@@ -21,8 +21,8 @@ from benchmarks.guard import (
     read,
     record,
 )
-from relay.loadtest.bench import Report
-from tests.loadtest.reports import COST, REPORT, with_cost, with_drain
+from relay.tools.loadtest.scenarios.bench import Report
+from tests.tools.loadtest.reports import COST, REPORT, with_cost, with_drain
 
 BASELINE = record([REPORT])
 

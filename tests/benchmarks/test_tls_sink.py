@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 
 from benchmarks.flat import trusting
-from relay.loadtest.children import child
-from relay.loadtest.sink import RESPONSE
+from relay.tools.loadtest.processes import child
+from relay.tools.loadtest.sink import RESPONSE
 from tests.support.certificates import ServerCertificate, issue
 
 
@@ -36,7 +36,7 @@ async def test_a_sink_with_tls_answers_each_request_of_a_kept_connection(issued:
 
 
 def test_a_process_of_the_measurement_trusts_its_authority_alone(issued: ServerCertificate) -> None:
-    asked = "from relay.sender import authorities; print(authorities.find(None))"
+    asked = "from relay.net import authorities; print(authorities.find(None))"
     with trusting(issued.authority):
         told = subprocess.run([sys.executable, "-c", asked], capture_output=True, text=True, check=True, timeout=30)
     assert told.stdout.strip() == str(issued.authority)

@@ -10,7 +10,7 @@ import asyncio
 import pytest
 
 from relay.broker import LONGEST_WAIT_SECONDS, MESSAGE_DELIVERIES, Standing
-from relay.domain.telemetry import BrokerEmptied, BrokerEntriesDropped
+from relay.domain.telemetry.events import BrokerEmptied, BrokerEntriesDropped
 from tests.broker.grounds import Ground, deliveries, ids
 
 NOW = 0.0

@@ -11,7 +11,7 @@ import pytest
 import uvloop
 
 from relay.broker import RedisStreams, read_address
-from relay.domain.telemetry import Listener
+from relay.domain.telemetry.events import Listener
 from tests.broker.grounds import Ground, MemoryGround, RedisGround
 from tests.support.memory_broker import MemoryStream
 from tests.support.stream_server import KINDS, StreamServer, find_stream_program

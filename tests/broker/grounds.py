@@ -9,7 +9,7 @@ from typing import Any
 from uuid import UUID
 
 from relay.broker import Broker, Message, RedisStreams, read_address
-from relay.domain.telemetry import Happening
+from relay.domain.telemetry.events import Happening
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.stream_server import StreamServer
 

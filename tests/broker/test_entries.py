@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from relay.broker.broker import Message
 from relay.broker.entries import FIELD, Entries, read_claimed, read_new, written
+from relay.broker.interface import Message
 from tests.broker.grounds import ids
 
 WRITTEN = (FIELD, written(ids(2)))

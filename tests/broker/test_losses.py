@@ -10,7 +10,7 @@ import pytest
 
 from relay.broker import LONGEST_WAIT_SECONDS, BrokerUnavailable, RedisStreams, Standing
 from relay.broker.redis_streams import GROUP, MOST_REMADE
-from relay.domain.telemetry import BrokerEmptied, Happening
+from relay.domain.telemetry.events import BrokerEmptied, Happening
 from tests.broker.grounds import RedisGround, deliveries, ids
 from tests.support.installation import eventually
 from tests.support.stream_server import StreamServer

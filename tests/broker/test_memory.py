@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from relay.broker import BrokerUnavailable
-from relay.domain.telemetry import Happening
+from relay.domain.telemetry.events import Happening
 from tests.broker.grounds import deliveries, ids, writes
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 

@@ -11,7 +11,7 @@ import pytest
 import redis
 
 from relay.broker import BrokerUnavailable, RedisStreams
-from relay.broker.faults import unavailable
+from relay.broker.errors import unavailable
 from tests.broker.grounds import deliveries, ids, writes
 from tests.support.installation import LOOPBACK, eventually, free_port
 from tests.support.stream_server import StreamServer

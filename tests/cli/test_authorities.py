@@ -8,7 +8,7 @@ import pytest
 
 from tests.cli.conftest import Shell, only_line
 from tests.cli.scripted_api import Answer, Call, scripted
-from tests.sender.authority import Authority
+from tests.net.authority import Authority
 from tests.support.installation import LOOPBACK
 
 HERE = "localhost"

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from relay.cli import naming
-from relay.cli.client import NotReached, Unanswered, connect
+from relay.cli.api import idempotency
+from relay.cli.api.client import NotReached, Unanswered, connect
 from relay.settings import read
 from tests.cli.conftest import Shell, on_a_terminal, only_line
 from tests.cli.scripted_api import LOSE_THE_ANSWER, Answer, Call, scripted
@@ -188,7 +188,7 @@ def test_a_relay_that_is_not_there_is_told_at_once(monkeypatch: pytest.MonkeyPat
     pauses: list[float] = []
     monkeypatch.setattr(time, "sleep", pauses.append)
     with connect(read({"RELAY_URL": f"http://{LOOPBACK}:{free_port()}"})) as relay, pytest.raises(NotReached):
-        naming.call_once(relay, "/v1/receipts/rcp_1/redrive", {})
+        idempotency.call_once(relay, "/v1/receipts/rcp_1/redrive", {})
     assert pauses == []
 
 
@@ -200,6 +200,6 @@ def test_a_relay_that_went_away_is_waited_for_some_seconds(monkeypatch: pytest.M
         connect(read({"RELAY_URL": api.url})) as relay,
         pytest.raises(Unanswered),
     ):
-        naming.call_once(relay, "/v1/receipts/rcp_1/redrive", {})
-    assert tuple(pauses) == naming.PAUSES_SECONDS
+        idempotency.call_once(relay, "/v1/receipts/rcp_1/redrive", {})
+    assert tuple(pauses) == idempotency.PAUSES_SECONDS
     assert len({call.key for call in api.calls}) == 1

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from relay.cli.reference import commands
+from scripts.docs.cli_reference import commands
 from tests.cli.conftest import EXAMPLE_KEY, Shell, on_a_terminal, only_line
 from tests.cli.scripted_api import Answer, Call, ScriptedApi, scripted
 from tests.cli.test_streams import ASCII, ODD
@@ -267,7 +267,7 @@ def test_whoever_is_started_has_the_descriptors_that_were_closed() -> None:
     """The processes of `relay up` ended at once where its stderr was closed, and nobody said why."""
     child = "import os; [os.fstat(each) for each in range(3)]"
     code = (
-        "import subprocess, sys\nfrom relay.cli.streams import prepared_streams\n"
+        "import subprocess, sys\nfrom relay.cli.output.streams import prepared_streams\n"
         f"with prepared_streams():\n    sys.exit(subprocess.run([sys.executable, '-c', {child!r}]).returncode)"
     )
     words = ["sh", "-c", 'exec "$0" -c "$1" <&- >&- 2>&-', sys.executable, code]

@@ -7,8 +7,8 @@ from math import inf
 import pytest
 from rich.console import Console
 
-from relay.cli.overview import MOST_CONSUMERS, Overview, Source, overview, shown
-from relay.metrics.reading import NotMetrics, quantile, read
+from relay.cli.output.overview import MOST_CONSUMERS, Overview, Source, overview, shown
+from relay.observability.metrics.parser import NotMetrics, quantile, read
 
 ODD = "\x1b[2J\x9b31m\u202egnp"
 

@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from relay.app.key_notes import key_notes
-from relay.domain.secret import Secret
-from relay.store.database import Database
-from relay.store.keys import agree_on_keys
-from relay.store.vault import Vault, new_key
+from relay.app.wiring.key_warnings import key_notes
+from relay.domain.auth.secret import Secret
+from relay.store.db.database import Database
+from relay.store.encryption.keys import agree_on_keys
+from relay.store.encryption.vault import Vault, new_key
 from tests.cli.conftest import Shell, on_a_terminal, only_line
 from tests.store.world import TENANT, WIDE, World, new_id
 

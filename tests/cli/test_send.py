@@ -14,7 +14,7 @@ from typing import Any
 import httpx
 import pytest
 
-from relay.gateway.appender import UNAVAILABLE
+from relay.gateway.append.appender import UNAVAILABLE
 from tests.cli.conftest import Shell, on_a_terminal, only_line
 from tests.cli.scripted_api import scripted
 from tests.support.installation import RELAY, START_SECONDS, Service

@@ -10,7 +10,7 @@ from typing import Any
 import httpx
 import pytest
 
-from relay.cli import batch
+from relay.cli.input import batch
 from tests.cli.conftest import Shell, on_a_terminal, only_line
 from tests.cli.scripted_api import Answer, Call, scripted
 from tests.support.installation import Service

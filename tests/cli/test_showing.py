@@ -10,9 +10,9 @@ import pytest
 from rich.console import Console
 from rich.text import Text
 
-from relay.cli.rendering import facts, table
+from relay.cli.output.tables import facts, table
 from relay.settings import read
-from relay.settings.describing import effective
+from relay.settings.display import effective
 from tests.cli.conftest import Shell, on_a_terminal, only_line
 from tests.cli.test_clients import receiver
 from tests.support.installation import Service

@@ -10,9 +10,9 @@ import httpx
 import pytest
 from rich.console import Console, Group
 
-from relay.api.examples import ANSWERS
-from relay.cli.client import Client
-from relay.cli.signals import MOST_CONSUMERS, Signals, follow_signals
+from relay.api.openapi.examples import ANSWERS
+from relay.cli.api.client import Client
+from relay.cli.output.signals import MOST_CONSUMERS, Signals, follow_signals
 
 EXAMPLE: Any = ANSWERS["read_signals"]["200"]["application/json"]
 

@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 from rich.console import Console
 
-from relay.cli.rendering import words
-from relay.cli.story import MOST_STEPS, Story, drawn
-from relay.web.story.boundaries import MOST_LANES
-from relay.web.story.spans import instant_words
+from relay.cli.output.story import MOST_STEPS, Story, drawn
+from relay.cli.output.tables import words
+from relay.web.story.durations import instant_words
+from relay.web.story.stages import MOST_LANES
 from tests.support.receipts import ID, RECEIPT, RECEIVED, at, attempt, delivery, moment, receipt, wait
 
 WIDTHS = [40, 80, 200]

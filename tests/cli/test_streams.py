@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from relay.cli.text import printable
+from relay.cli.output.escaping import printable
 from tests.cli.conftest import Shell, only_line
 from tests.support.installation import RELAY, START_SECONDS
 

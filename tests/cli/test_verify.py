@@ -13,7 +13,7 @@ import asyncpg
 import httpx
 import pytest
 
-from relay.embedded import running_dsn
+from relay.tools.embedded import running_dsn
 from tests.cli.conftest import Shell, on_a_terminal, only_line
 from tests.support.installation import Service, eventually
 

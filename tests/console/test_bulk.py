@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 
 import pytest
 
-from relay.console.bulk import Course, Pace, pace_of
+from relay.console.pages.dead_letters.bulk import Course, Pace, pace_of
 from tests.console.test_dead_letters import PATH, kill
 from tests.console.test_events import HOSTILE
 from tests.console.world import Browser, ConsoleWorld, Page
@@ -101,7 +101,7 @@ async def test_the_page_says_whose_endpoint_nothing_is_sent_to(
 async def test_the_page_says_so_of_a_consumer_behind_the_groups_that_it_has_looked_at(
     world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch, fields: dict[str, str], said: str
 ) -> None:
-    monkeypatch.setattr("relay.console.bulk.MOST_GROUPS", 1)
+    monkeypatch.setattr("relay.console.pages.dead_letters.bulk.MOST_GROUPS", 1)
     await dead(world, 1, "one", "other")
     await world.relay.sql(
         "update endpoints set name = 'mailer', status = 'paused'"
@@ -124,7 +124,7 @@ async def test_the_page_says_what_cannot_be_redriven_and_why(world: ConsoleWorld
 async def test_what_stays_of_a_type_is_counted_only_among_few(
     world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch, most: int, said: str
 ) -> None:
-    monkeypatch.setattr("relay.console.bulk.MOST_COUNTED", most)
+    monkeypatch.setattr("relay.console.pages.dead_letters.bulk.MOST_COUNTED", most)
     for event_type in ("usual.one", "usual.one", "rare.one"):
         await world.relay.post_event(event_type)
     assert said in (await ask(browser, type="rare.one")).text
@@ -205,8 +205,8 @@ async def test_what_others_took_meanwhile_is_said(world: ConsoleWorld, browser: 
 async def test_of_very_many_the_count_goes_on_as_they_are_done(
     world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("relay.console.bulk.MOST_COUNTED", 4)
-    monkeypatch.setattr("relay.console.bulk.STEP", 3)
+    monkeypatch.setattr("relay.console.pages.dead_letters.bulk.MOST_COUNTED", 4)
+    monkeypatch.setattr("relay.console.pages.dead_letters.bulk.STEP", 3)
     await dead(world, 10)
     page = await ask(browser)
     assert "Re-drive 4+" in page.text

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from relay.console.calls import Api, ApiRefused
-from relay.web.credentials import ANONYMOUS
+from relay.web.auth.caller import ANONYMOUS
 from relay.web.problems import ErrorCode
 from tests.console.world import Browser, ConsoleWorld
 

@@ -65,7 +65,7 @@ async def test_a_group_leads_to_its_list_and_that_to_receipts(world: ConsoleWorl
 async def test_of_very_many_the_page_says_that_there_are_more(
     world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("relay.store.dead_letters.MOST_COUNTED_OF_A_GROUP", 2)
+    monkeypatch.setattr("relay.store.dead_letters.listing.MOST_COUNTED_OF_A_GROUP", 2)
     await world.relay.create(name="ledger")
     await world.relay.post_batch(3)
     await kill(world)

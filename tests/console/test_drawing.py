@@ -11,9 +11,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.console.drawing import LANE_HEIGHT, LANES_Y, PHASES, WIDTH, Drawing, Told, draw
-from relay.console.scale import LEFT, RIGHT, Scale, fitting
-from relay.web.story.lanes import steps
+from relay.console.pages.receipts.diagram import LANE_HEIGHT, LANES_Y, PHASES, WIDTH, Drawing, Told, draw
+from relay.console.pages.receipts.time_scale import LEFT, RIGHT, Scale, fitting
+from relay.web.story.timeline import steps
 from tests.support.receipts import RECEIVED, at, attempt, delivery, moment, receipt, wait
 
 STATES = [

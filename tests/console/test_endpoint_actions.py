@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from relay.console.endpoint_actions import owed_words
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
-from relay.store.endpoint_health import MOST_COUNTED
+from relay.console.pages.endpoints.actions import owed_words
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.store.endpoints.health import MOST_COUNTED
 from tests.console.world import Browser, ConsoleWorld, Page
 
 PATH = "/console/endpoints"

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from relay.console import endpoints as endpoints_page
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
+from relay.console.pages.endpoints import routes as endpoints_page
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
 from tests.console.world import Browser, ConsoleWorld, Page
 
 PATH = "/console/endpoints"

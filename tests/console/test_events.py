@@ -8,9 +8,9 @@ from urllib.parse import quote, urlencode
 
 import pytest
 
-from relay.console.events import state_of
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
+from relay.console.pages.events.routes import state_of
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
 from tests.console.world import Browser, ConsoleWorld, Page
 from tests.store.test_endpoint_health import CLOSINGS
 
@@ -185,7 +185,7 @@ async def test_all_consumers_of_an_event_are_counted(
     world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch, path: str
 ) -> None:
     """Also of one that is too far back for the tail to have it from the journal."""
-    monkeypatch.setattr("relay.store.tail.MOST_BACK", 0)
+    monkeypatch.setattr("relay.store.journal.tail.MOST_BACK", 0)
     for _ in range(103):
         await world.relay.create()
     receipt = f"/v1/receipts/{(await world.relay.post_event())['receipt_id']}"

@@ -12,7 +12,7 @@ from starlette.responses import StreamingResponse
 from relay.console import feeds as feeds_module
 from relay.console.calls import ApiRefused
 from relay.console.feeds import Event, Feeds
-from relay.store.faults import StoreUnavailable
+from relay.store.db.errors import StoreUnavailable
 from relay.web.problems import Refused
 from tests.support.world import real_ambient
 

@@ -10,9 +10,9 @@ import pytest
 from starlette.responses import Response
 
 from relay.console.assets import assets, url_of
-from relay.console.headers import POLICY
 from relay.console.notices import NOTICES, notice
-from relay.console.visits import Visit
+from relay.console.requests import Visit
+from relay.console.security_headers import POLICY
 from tests.console.world import Browser
 from tests.support.asgi import call
 

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from relay.api.examples import ANSWERS
-from relay.console.overview_view import OPEN_END, overview
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
+from relay.api.openapi.examples import ANSWERS
+from relay.console.pages.overview.view import OPEN_END, overview
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
 from relay.web.story.signals import letters, seconds
 from tests.console.world import Browser, ConsoleWorld
 

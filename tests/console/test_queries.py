@@ -8,8 +8,8 @@ from collections.abc import Iterator
 import pytest
 from starlette.routing import Route
 
-from relay.console import signing_in
 from relay.console.app import ROOMS
+from relay.console.pages.sign_in import routes
 from tests.console.world import Browser, ConsoleWorld
 
 _PARAMETER = re.compile(r"\{[^}]*\}")
@@ -18,7 +18,7 @@ _PARAMETER = re.compile(r"\{[^}]*\}")
 def paths() -> Iterator[tuple[str, str]]:
     """Every route that is behind the sign-in, with something in the place of its parameters."""
     for room in ROOMS:
-        if room is not signing_in:
+        if room is not routes:
             yield from {
                 (method, _PARAMETER.sub("some", route.path))
                 for route in room.routes

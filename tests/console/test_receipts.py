@@ -15,13 +15,13 @@ from urllib.parse import quote
 import httpx
 import pytest
 
-from relay.console import payloads, receipts
 from relay.console.calls import Api, ApiRefused
 from relay.console.feeds import _Feed
-from relay.console.receipt_look import Selection, Watch
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
-from relay.web.credentials import ANONYMOUS
+from relay.console.pages.receipts import payloads, routes
+from relay.console.pages.receipts.loader import Selection, Watch
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.web.auth.caller import ANONYMOUS
 from tests.api.world import World
 from tests.console.test_dead_letters import kill
 from tests.console.test_endpoint_forms import fields_of
@@ -444,7 +444,7 @@ async def test_nothing_is_done_to_a_receipt_of_another_tenant(
 async def test_a_page_that_is_watched_follows_until_the_receipt_closes(
     world: ConsoleWorld, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(receipts, "LOOK_EVERY_SECONDS", 0.01)
+    monkeypatch.setattr(routes, "LOOK_EVERY_SECONDS", 0.01)
     accepted = await sent(world.relay)
     async with (
         served(world.app) as (host, port),
@@ -488,8 +488,8 @@ async def test_whoever_joins_others_is_not_set_back_to_what_they_saw_last(
         return join(feed)
 
     monkeypatch.setattr(_Feed, "join", told_of)
-    monkeypatch.setattr(receipts, "Watch", Slow)
-    monkeypatch.setattr(receipts, "LOOK_EVERY_SECONDS", 0.01)
+    monkeypatch.setattr(routes, "Watch", Slow)
+    monkeypatch.setattr(routes, "LOOK_EVERY_SECONDS", 0.01)
     accepted = await sent(world.relay)
     async with (
         served(world.app) as (host, port),

@@ -10,11 +10,11 @@ from urllib.parse import urlencode
 
 import pytest
 
+from relay.console.pages.settings.durability import durability_of
 from relay.console.sessions import SESSION_SECONDS
-from relay.console.settings import durability_of
-from relay.domain.standbys import ServerSays, read_standbys
-from relay.store.health import DISPATCHER
-from relay.store.quorum import Horizon, Numbering, Sight
+from relay.domain.quorum import ServerSays, read_standbys
+from relay.store.maintenance.health import DISPATCHER
+from relay.store.replication.quorum import Horizon, Numbering, Sight
 from tests.api.world import new_id
 from tests.console.world import Browser, ConsoleWorld, Page
 from tests.support.administration import Made

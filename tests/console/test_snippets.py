@@ -6,8 +6,8 @@ import re
 
 import pytest
 
-from relay.console.snippets import BLANK, snippets
-from relay.domain.endpoint import SignatureProfile
+from relay.console.pages.endpoints.snippets import BLANK, snippets
+from relay.domain.endpoints.config import SignatureProfile
 from tests.api.world import ENDPOINTS
 from tests.console.world import Browser, ConsoleWorld
 

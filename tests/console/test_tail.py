@@ -14,12 +14,12 @@ from uuid import UUID
 import pytest
 from starlette.types import Message
 
-from relay.console import following
-from relay.console import tail as tail_module
-from relay.console.bookmarks import ON_PAGE, Bookmark
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
-from relay.store.tail import Became, Tail
+from relay.console.pages.tail import follower
+from relay.console.pages.tail import routes as tail_module
+from relay.console.pages.tail.cursor import ON_PAGE, Bookmark
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.store.journal.tail import Became, Tail
 from tests.console.test_events import HOSTILE, listed
 from tests.console.world import HOST, Browser, ConsoleWorld, Page
 from tests.store.world import TENANT
@@ -118,7 +118,7 @@ async def watching(
 @pytest.fixture(autouse=True)
 def often(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(tail_module, "EVERY_SECONDS", 0.02)
-    monkeypatch.setattr(following, "LONGEST_REST_SECONDS", 0.0)
+    monkeypatch.setattr(follower, "LONGEST_REST_SECONDS", 0.0)
 
 
 def live_url(page: Page) -> str:
@@ -174,7 +174,7 @@ async def test_whoever_was_away_too_long_is_told_how_much_was_left_out(world: Co
 async def test_of_many_at_once_some_are_shown_and_the_rest_is_counted(
     world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(following, "TOLD_AT_ONCE", 2)
+    monkeypatch.setattr(follower, "TOLD_AT_ONCE", 2)
     url = live_url(await browser.get(PATH))
     async with watching(world, url) as stream:
         await world.relay.post_event()
@@ -274,14 +274,14 @@ async def test_many_who_watch_cost_one_look(
     world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     looks = 0
-    look = following.Following.look
+    look = follower.Following.look
 
-    async def counted(self: following.Following) -> following.Seen | None:
+    async def counted(self: follower.Following) -> follower.Seen | None:
         nonlocal looks
         looks += 1
         return await look(self)
 
-    monkeypatch.setattr(following.Following, "look", counted)
+    monkeypatch.setattr(follower.Following, "look", counted)
     monkeypatch.setattr(tail_module, "EVERY_SECONDS", 30.0)
     await world.relay.post_event()
     url = live_url(await browser.get(PATH))
@@ -341,10 +341,10 @@ async def test_the_page_sums_up_no_more_events_than_it_shows(
 
 async def test_a_dear_look_rests(world: ConsoleWorld, summed_up: list[UUID], monkeypatch: pytest.MonkeyPatch) -> None:
     """By this clock it takes a quarter of a second to sum up a receipt."""
-    monkeypatch.setattr(following, "LONGEST_REST_SECONDS", 10.0)
+    monkeypatch.setattr(follower, "LONGEST_REST_SECONDS", 10.0)
     rested = 0.0
     ambient = replace(real_ambient(), monotonic=lambda: len(summed_up) / 4 + rested)
-    feed = following.Following(Tail(world.relay.database, world.relay.barrier), TENANT, following.Wanted(), ambient)
+    feed = follower.Following(Tail(world.relay.database, world.relay.barrier), TENANT, follower.Wanted(), ambient)
     await world.relay.post_event()
     await feed.look()
     await world.relay.post_event()

@@ -9,10 +9,10 @@ from uuid import UUID
 
 import pytest
 
-from relay.store.endpoints import Endpoints
-from relay.store.journal import Journal
-from relay.store.tail import Followed, Tail
-from relay.store.vault import Vault, new_key
+from relay.store.encryption.vault import Vault, new_key
+from relay.store.endpoints.config import Endpoints
+from relay.store.journal.append import Journal
+from relay.store.journal.tail import Followed, Tail
 from tests.api.world import JSON, World
 from tests.store.world import TENANT, event
 from tests.support.asgi import call

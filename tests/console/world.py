@@ -17,12 +17,12 @@ from starlette.types import ASGIApp
 
 from relay.console import ConsoleDeps, create_console
 from relay.console.sessions import COOKIE
-from relay.domain.ambient import Ambient
-from relay.store.quorum import see
-from relay.store.sessions import Sessions
-from relay.store.signed_requests import SignedRequests
-from relay.store.tail import Tail
-from relay.web.serving import beneath
+from relay.domain.runtime import Ambient
+from relay.store.auth.sessions import Sessions
+from relay.store.auth.signed_requests import SignedRequests
+from relay.store.journal.tail import Tail
+from relay.store.replication.quorum import see
+from relay.web.middleware import beneath
 from tests.api.world import World
 from tests.support.asgi import Reply, call
 from tests.support.world import real_ambient

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from relay.store.database import Database
+from relay.store.db.database import Database
 from tests.support.dispatching import SECRET, House
 from tests.support.receiver import Receiver
 

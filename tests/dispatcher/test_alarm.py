@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from relay.dispatcher.alarm import Alarm
+from relay.dispatcher.pipeline.wakeup import Alarm
 
 
 async def test_a_ring_before_the_wait_ends_it_at_once() -> None:

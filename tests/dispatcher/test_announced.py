@@ -8,9 +8,9 @@ from uuid import UUID
 
 import pytest
 
-from relay.dispatcher.announced import Announced
-from relay.store.announcing import Look, ReadyLane, Row
-from relay.store.queue import FIRST_LANE
+from relay.dispatcher.broker.announced import Announced
+from relay.store.queue.announcements import Look, ReadyLane, Row
+from relay.store.queue.deliveries import FIRST_LANE
 
 LANE, OTHER, LAST = UUID(int=10), UUID(int=20), UUID(int=30)
 

@@ -14,15 +14,15 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryStatus
-from relay.domain.endpoint import EndpointState
-from relay.domain.outcome import OutcomeClass
-from relay.domain.sending import ErrorClass
-from relay.domain.telemetry import AttemptsRecorded, ReceiptsClosed
-from relay.sender import SendLimits
-from relay.sender.limits import ResolverLimits
-from relay.store.receipts import AttemptView, DeliveryView
-from tests.sender.authority import Authority
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.endpoints.config import EndpointState
+from relay.domain.telemetry.events import AttemptsRecorded, ReceiptsClosed
+from relay.net import SendLimits
+from relay.net.limits import ResolverLimits
+from relay.store.history.receipts import AttemptView, DeliveryView
+from tests.net.authority import Authority
 from tests.support.dispatching import PATIENT, House
 from tests.support.receiver import Receiver
 from tests.support.scripted_dns import Answer, Broken, Missing, Records, ScriptedDns, Silent

@@ -8,11 +8,11 @@ from dataclasses import replace
 import pytest
 
 from relay.dispatcher import ClaimTuning
-from relay.domain.attempt import AttemptRecord
-from relay.domain.receipt import ReceiptOutcome
-from relay.domain.telemetry import DeliveriesClaimed, LaneHeld, LoopCrashed, ReceiptsClosed
-from relay.store.faults import StoreRefused, StoreUnavailable
-from relay.store.queue import Queue, Recorded
+from relay.domain.delivery.attempt import AttemptRecord
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import DeliveriesClaimed, LaneHeld, LoopCrashed, ReceiptsClosed
+from relay.store.db.errors import StoreRefused, StoreUnavailable
+from relay.store.queue.deliveries import Queue, Recorded
 from tests.support.dispatching import RETRY, TUNING, House
 from tests.support.gate import Gate
 from tests.support.receiver import Receiver

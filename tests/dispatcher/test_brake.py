@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 from relay.broker import RedisStreams, read_address
-from relay.dispatcher import consumer, mode
-from relay.domain.telemetry import AttemptsRecorded, BrokerModeChanged
+from relay.dispatcher.broker import consumer, mode
+from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged
 from tests.support.dispatching import TUNING, House
 from tests.support.installation import LOOPBACK
 from tests.support.receiver import Receiver

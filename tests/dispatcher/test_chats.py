@@ -10,12 +10,12 @@ from typing import Any
 import httpx
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryStatus
-from relay.domain.egress import EgressPolicy
-from relay.domain.endpoint import EndpointState
-from relay.domain.receipt import ReceiptOutcome
-from relay.domain.secret import Secret
-from relay.domain.telemetry import (
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.egress.policy import EgressPolicy
+from relay.domain.endpoints.config import EndpointState
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import (
     AttemptsRecorded,
     DeadLettered,
     EndpointDisabled,

@@ -10,8 +10,8 @@ from email.utils import format_datetime
 import pytest
 
 from relay.dispatcher import ClaimTuning
-from relay.domain.ambient import Ambient
-from relay.domain.telemetry import AttemptsRecorded, ClockCompared, LeasesLost, LeasesReaped, ReceiptsClosed
+from relay.domain.runtime import Ambient
+from relay.domain.telemetry.events import AttemptsRecorded, ClockCompared, LeasesLost, LeasesReaped, ReceiptsClosed
 from tests.support.dispatching import TUNING, House
 from tests.support.receiver import Receiver
 from tests.support.scripted_server import OK, ScriptedServer, answering

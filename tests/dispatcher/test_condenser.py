@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncpg
 import pytest
 
-from relay.dispatcher import condenser
-from relay.domain.telemetry import Loop, LoopSucceeded
+from relay.dispatcher.maintenance import stats_rollup
+from relay.domain.telemetry.events import Loop, LoopSucceeded
 from tests.support.dispatching import House
 from tests.support.installation import eventually
 from tests.support.world import Ear
@@ -34,7 +34,7 @@ async def test_a_dispatcher_makes_the_days_and_lets_go_of_what_is_old(
     house: House, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """More rows than go at once, of all tenants."""
-    monkeypatch.setattr(condenser, "BATCH", 10)
+    monkeypatch.setattr(stats_rollup, "BATCH", 10)
     await house.execute(
         "insert into dead_letter_minutes"
         " values ('acct_default', date_trunc('day', now()) - interval '1 minute', 'a', 'exhausted', 3)"

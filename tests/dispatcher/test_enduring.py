@@ -10,13 +10,14 @@ from uuid import UUID
 
 import pytest
 
-from relay.dispatcher import ClaimTuning, Directory, launcher
-from relay.dispatcher.launcher import Launcher
-from relay.domain.delivery import DeadReason, DeliveryStatus
-from relay.domain.outcome import HandBackReason, OutcomeClass, OutcomeReason, Retry
-from relay.domain.receipt import ReceiptOutcome
-from relay.domain.sending import ErrorClass
-from relay.domain.telemetry import (
+from relay.dispatcher import ClaimTuning, Directory
+from relay.dispatcher.pipeline import executor
+from relay.dispatcher.pipeline.executor import Launcher
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.delivery.outcome import HandBackReason, OutcomeClass, OutcomeReason, Retry
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import (
     AttemptsRecorded,
     DeadLettered,
     DeliveriesHandedBack,
@@ -32,12 +33,12 @@ from relay.domain.telemetry import (
     ReceiptsClosed,
     SendsFailedHere,
 )
-from relay.sender import transfer
-from relay.store.database import Database
-from relay.store.faults import StoreUnavailable
-from relay.store.queue import FIRST_LANE
-from relay.store.vault import Vault, new_key
-from relay.store.wakeups import WakeupSender
+from relay.net import transfer
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.encryption.vault import Vault, new_key
+from relay.store.queue.deliveries import FIRST_LANE
+from relay.store.queue.wakeups import WakeupSender
 from relay.transports.http import HttpDestination
 from tests.store.world import only
 from tests.support.deliveries import new_id
@@ -181,7 +182,7 @@ async def test_trouble_of_this_machine_spends_no_attempt_and_is_told_once_while_
         raise OSError(errno.EMFILE, "Too many open files")
 
     monkeypatch.setattr(transfer, "_Opened", none_left)
-    monkeypatch.setattr(launcher, "LOCAL_DELAY_SECONDS", 0.05)
+    monkeypatch.setattr(executor, "LOCAL_DELAY_SECONDS", 0.05)
     endpoint = await house.endpoint(receiver.url("/ok"), name="billing")
     async with house.dispatching():
         receipt = await house.event(endpoint)
@@ -211,7 +212,9 @@ async def test_one_outcome_that_the_database_refuses_does_not_hold_up_the_others
     house: House, receiver: Receiver, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # a status that no column holds stands for any value that the database will not take
-    monkeypatch.setattr("relay.dispatcher.recorder.snippet_text", lambda body: "\x00" if b"slow" in body else "ok")
+    monkeypatch.setattr(
+        "relay.dispatcher.pipeline.recorder.snippet_text", lambda body: "\x00" if b"slow" in body else "ok"
+    )
     good = await house.endpoint(receiver.url("/ok"))
     odd = await house.endpoint(receiver.url("/slow?ms=1"))
     async with house.dispatching():

@@ -17,10 +17,10 @@ from uuid import UUID
 import pytest
 
 from relay.dispatcher import ClaimTuning
-from relay.dispatcher.lanes import FIRST_WINDOW
-from relay.domain.outcome import OutcomeClass
-from relay.domain.telemetry import AttemptsRecorded, BrokerModeChanged, ReceiptsClosed
-from relay.sender import SendLimits
+from relay.dispatcher.pipeline.endpoint_queues import FIRST_WINDOW
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged, ReceiptsClosed
+from relay.net import SendLimits
 from tests.store import bulk
 from tests.support.dispatching import RETRY, TUNING, House
 from tests.support.gate import Gate

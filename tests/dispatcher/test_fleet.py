@@ -17,11 +17,10 @@ from uuid import UUID, uuid4
 import pytest
 
 from relay.broker import Broker, BrokerUnavailable, Message
-from relay.dispatcher import consumer as consuming
-from relay.dispatcher import mode
-from relay.domain.housekeeping import BrokerStrangersFound
-from relay.domain.outcome import HandBackReason
-from relay.domain.telemetry import (
+from relay.dispatcher.broker import consumer as consuming
+from relay.dispatcher.broker import mode
+from relay.domain.delivery.outcome import HandBackReason
+from relay.domain.telemetry.events import (
     AttemptsRecorded,
     BrokerModeChanged,
     DeliveriesHandedBack,
@@ -29,9 +28,10 @@ from relay.domain.telemetry import (
     LoopCrashed,
     ProcessStopped,
 )
-from relay.store import announcing
-from relay.store.journal import Journal
-from relay.store.queue import Claim, Queue
+from relay.domain.telemetry.maintenance import BrokerStrangersFound
+from relay.store.journal.append import Journal
+from relay.store.queue import announcements
+from relay.store.queue.deliveries import Claim, Queue
 from tests.store.world import event
 from tests.support.dispatching import TUNING, House
 from tests.support.gate import Gate
@@ -440,7 +440,7 @@ async def test_where_nobody_announces_a_dispatcher_looks_by_itself(
     """Somebody has the lock and says nothing to this broker, say one whose broker is another one."""
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with house.database.kept_connection() as leads:
-        assert await leads.fetchval("select pg_try_advisory_lock($1)", announcing.PUBLISHING_LOCK)
+        assert await leads.fetchval("select pg_try_advisory_lock($1)", announcements.PUBLISHING_LOCK)
         async with house.dispatching(replace(TUNING, sweep_seconds=0.5), broker=consumer(house, stream)):
             await stream.until_consumed()
             await house.events(150, endpoint)

@@ -10,8 +10,8 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
-from relay.dispatcher.directory import Address
-from relay.dispatcher.flights import Flight, Flights
+from relay.dispatcher.pipeline.endpoint_cache import Address
+from relay.dispatcher.pipeline.in_flight import Flight, Flights
 from relay.transports import http
 from tests.support.deliveries import claimed, destination, new_id
 

@@ -16,11 +16,11 @@ import pytest
 
 from relay.api import ApiDeps
 from relay.domain import ids
-from relay.domain.egress import EgressPolicy
-from relay.domain.endpoint import Destination
-from relay.domain.telemetry import AttemptsRecorded, DeadLettered
+from relay.domain.egress.policy import EgressPolicy
+from relay.domain.endpoints.config import Destination
+from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
 from relay.transports.chat import Platforms
-from relay.transports.hiding import STARS
+from relay.transports.redaction import STARS
 from tests.api.world import ENDPOINTS, World
 from tests.support.dispatching import OPEN, House
 from tests.support.forbidden import SPELLINGS, Trap, own_address

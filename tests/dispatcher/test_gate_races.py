@@ -9,10 +9,10 @@ from dataclasses import replace
 from uuid import UUID
 
 from relay.dispatcher import ClaimTuning
-from relay.domain.breaker import BreakerPolicy
-from relay.domain.endpoint import EndpointState
-from relay.domain.telemetry import InFlightChanged, ProcessStopped
-from relay.store.queue import Gates
+from relay.domain.delivery.circuit_breaker import BreakerPolicy
+from relay.domain.endpoints.config import EndpointState
+from relay.domain.telemetry.events import InFlightChanged, ProcessStopped
+from relay.store.queue.deliveries import Gates
 from tests.support.dispatching import RETRY, TENANT, TUNING, House
 from tests.support.installation import NotInTime, eventually
 from tests.support.receiver import Receiver

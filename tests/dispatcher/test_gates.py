@@ -6,12 +6,12 @@ from dataclasses import replace
 
 import pytest
 
-from relay.api.receipt_views import next_attempt_at, waiting_for
+from relay.api.v1.receipts.views import next_attempt_at, waiting_for
 from relay.dispatcher import ClaimTuning
-from relay.dispatcher.launcher import Launcher
-from relay.domain.delivery import DeliveryStatus
-from relay.domain.outcome import HandBackReason
-from relay.domain.telemetry import (
+from relay.dispatcher.pipeline.executor import Launcher
+from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.domain.delivery.outcome import HandBackReason
+from relay.domain.telemetry.events import (
     AttemptsRecorded,
     DeliveriesHandedBack,
     DeliveryMetBug,
@@ -20,7 +20,7 @@ from relay.domain.telemetry import (
     LoopSucceeded,
     ReceiptsClosed,
 )
-from relay.store.database import Database
+from relay.store.db.database import Database
 from tests.support.dispatching import RETRY, TUNING, House
 from tests.support.gate import Gate
 from tests.support.link import Link

@@ -5,7 +5,7 @@ from __future__ import annotations
 from uuid import UUID
 
 from relay.broker import Message
-from relay.dispatcher.consumer import Held
+from relay.dispatcher.broker.consumer import Held
 
 LANE = UUID(int=99)
 

@@ -9,10 +9,10 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryStatus
-from relay.domain.egress import EgressPolicy
-from relay.domain.telemetry import AttemptsRecorded, DeadLettered, ReceiptsClosed
-from relay.sender import ResolverLimits, SendLimits, transfer
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.egress.policy import EgressPolicy
+from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered, ReceiptsClosed
+from relay.net import ResolverLimits, SendLimits, transfer
 from tests.support.dispatching import TUNING, House
 from tests.support.forbidden import EMBEDDED, REFUSED_IPV4, REFUSED_IPV6, samples
 from tests.support.receiver import Receiver

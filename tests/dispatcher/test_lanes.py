@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from uuid import UUID
 
-from relay.dispatcher.lanes import CLAIM_SECONDS, FIRST_WINDOW, IDLE_LANES, Lane, Lanes
+from relay.dispatcher.pipeline.endpoint_queues import CLAIM_SECONDS, FIRST_WINDOW, IDLE_LANES, Lane, Lanes
 from tests.support.deliveries import new_id
 
 LIMIT = 40

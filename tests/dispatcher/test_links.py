@@ -8,11 +8,13 @@ from dataclasses import replace
 
 import pytest
 
-from relay.dispatcher import condenser, maintainer, pruner, reaper, reconciler, recorder, reporter
-from relay.domain.telemetry import Loop, LoopCrashed, LoopHeldUp, LoopSucceeded, ReceiptsClosed
-from relay.store import database as database_module
-from relay.store import health, wakeups
-from relay.store.database import Database
+from relay.dispatcher.maintenance import ack_timeouts, partitions, pruner, queue_metrics, reaper, stats_rollup
+from relay.dispatcher.pipeline import recorder
+from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp, LoopSucceeded, ReceiptsClosed
+from relay.store.db import database as database_module
+from relay.store.db.database import Database
+from relay.store.maintenance import health
+from relay.store.queue import wakeups
 from tests.support.dispatching import TUNING, House
 from tests.support.link import Link
 from tests.support.receiver import Receiver
@@ -23,14 +25,14 @@ DEADLINE = 30.0
 
 QUICK = replace(TUNING, heartbeat_seconds=0.2)
 PERIODS = (
-    (condenser, "EVERY_SECONDS"),
-    (condenser, "DAYS_EVERY_SECONDS"),
-    (maintainer, "EVERY_SECONDS"),
+    (stats_rollup, "EVERY_SECONDS"),
+    (stats_rollup, "DAYS_EVERY_SECONDS"),
+    (partitions, "EVERY_SECONDS"),
     (pruner, "EVERY_SECONDS"),
     (reaper, "EVERY_SECONDS"),
-    (reconciler, "EVERY_SECONDS"),
+    (ack_timeouts, "EVERY_SECONDS"),
     (recorder, "QUIET_SECONDS"),
-    (reporter, "EVERY_SECONDS"),
+    (queue_metrics, "EVERY_SECONDS"),
     (wakeups, "QUIET_SECONDS"),
 )
 BOUNDS = ((health, "MEASURING_SECONDS"), (wakeups, "ANSWER_SECONDS"), (wakeups, "CONNECT_TIMEOUT"))

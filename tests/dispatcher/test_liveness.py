@@ -6,19 +6,20 @@ from collections import Counter
 
 import pytest
 
-from relay.dispatcher import maintainer, reaper, recorder, reporter
-from relay.domain import housekeeping
-from relay.domain.telemetry import Loop, LoopSucceeded
-from relay.store import wakeups
+from relay.dispatcher.maintenance import partitions, queue_metrics, reaper
+from relay.dispatcher.pipeline import recorder
+from relay.domain.telemetry import maintenance
+from relay.domain.telemetry.events import Loop, LoopSucceeded
+from relay.store.queue import wakeups
 from tests.support.dispatching import TUNING, House
 
 LOOPS = {
     Loop.CLAIMER, Loop.WAKEUPS, Loop.RECORDER, Loop.REAPER, Loop.HEARTBEAT, Loop.MAINTAINER, Loop.REPORTER,
 }  # fmt: skip
 PERIODS = (
-    (maintainer, "EVERY_SECONDS"),
+    (partitions, "EVERY_SECONDS"),
     (reaper, "EVERY_SECONDS"),
-    (reporter, "EVERY_SECONDS"),
+    (queue_metrics, "EVERY_SECONDS"),
     (recorder, "QUIET_SECONDS"),
     (wakeups, "QUIET_SECONDS"),
 )
@@ -34,7 +35,7 @@ async def test_every_loop_of_a_dispatcher_without_work_renews_its_success(
 ) -> None:
     for module, period in PERIODS:
         monkeypatch.setattr(module, period, 0.1)
-    monkeypatch.setattr(housekeeping, "REST_FOR_EACH", 0.0)  # however slow the machine makes a look
+    monkeypatch.setattr(maintenance, "REST_FOR_EACH", 0.0)  # however slow the machine makes a look
     async with house.dispatching(TUNING):
         await house.until(lambda: set(LOOPS) <= {loop for loop, count in renewed(house).items() if count >= 3})
 

@@ -7,8 +7,8 @@ from typing import Any
 import asyncpg
 import pytest
 
-from relay.dispatcher import maintainer
-from relay.domain.telemetry import Happening, Loop, LoopCrashed, LoopHeldUp, LoopSucceeded
+from relay.dispatcher.maintenance import partitions
+from relay.domain.telemetry.events import Happening, Loop, LoopCrashed, LoopHeldUp, LoopSucceeded
 from tests.support.days import DROP_DAYS_TO_COME
 from tests.support.dispatching import House
 
@@ -17,7 +17,7 @@ async def test_a_round_beside_a_long_read_is_told_as_held_up_and_the_next_one_ma
     house: House, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Case C124: what was skipped is told, and is tried again at the maintainer's own pace."""
-    monkeypatch.setattr(maintainer, "EVERY_SECONDS", 0.3)
+    monkeypatch.setattr(partitions, "EVERY_SECONDS", 0.3)
     await house.execute(DROP_DAYS_TO_COME)
     reader = await asyncpg.connect(house.dsn)
     try:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from relay.dispatcher.alarm import Alarm
-from relay.dispatcher.mode import LONGEST_REST_SECONDS, REST_SECONDS, STEADY_SECONDS, Mode
-from relay.domain.telemetry import BrokerModeChanged, Loop
+from relay.dispatcher.broker.mode import LONGEST_REST_SECONDS, REST_SECONDS, STEADY_SECONDS, Mode
+from relay.dispatcher.pipeline.wakeup import Alarm
+from relay.domain.telemetry.events import BrokerModeChanged, Loop
 from tests.support.world import Ear
 
 

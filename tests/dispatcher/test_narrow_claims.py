@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from relay.dispatcher import claimer
-from relay.domain.telemetry import AttemptsRecorded
-from relay.store.queue import Claim, Queue
+from relay.dispatcher.pipeline import claimer
+from relay.domain.telemetry.events import AttemptsRecorded
+from relay.store.queue.deliveries import Claim, Queue
 from tests.support.dispatching import House
 from tests.support.receiver import Receiver
 from tests.support.world import real_ambient

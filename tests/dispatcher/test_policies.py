@@ -11,11 +11,11 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.backoff import DEFAULT, PATIENT
-from relay.domain.delivery import DeadReason, DeliveryStatus
-from relay.domain.endpoint import EndpointState
-from relay.domain.telemetry import AttemptsRecorded, DeadLettered
-from relay.store.wakeups import WakeupSender
+from relay.domain.delivery.backoff import DEFAULT, PATIENT
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.endpoints.config import EndpointState
+from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
+from relay.store.queue.wakeups import WakeupSender
 from tests.support.dispatching import TENANT, House
 from tests.support.receiver import Receiver
 from tests.support.scripted_server import OK, Peer, ScriptedServer, answering

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from relay.domain.telemetry import Loop, LoopSucceeded
+from relay.domain.telemetry.events import Loop, LoopSucceeded
 from tests.support.dispatching import House
 
 

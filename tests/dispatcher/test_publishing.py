@@ -15,14 +15,14 @@ from uuid import UUID
 
 import pytest
 
-from relay.dispatcher import publisher, surplus
-from relay.dispatcher.alarm import Alarm
-from relay.dispatcher.mode import Mode
-from relay.dispatcher.publisher import Publisher, Publishing
-from relay.domain.ambient import Ambient
-from relay.domain.telemetry import AttemptsRecorded, BrokerModeChanged, LaneFoundClosed, Loop, LoopSucceeded
-from relay.store.announcing import SILENT_SECONDS, Announcing, Leadership, Look
-from relay.store.database import Database
+from relay.dispatcher.broker import publisher, rebalancer
+from relay.dispatcher.broker.mode import Mode
+from relay.dispatcher.broker.publisher import Publisher, Publishing
+from relay.dispatcher.pipeline.wakeup import Alarm
+from relay.domain.runtime import Ambient
+from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged, LaneFoundClosed, Loop, LoopSucceeded
+from relay.store.db.database import Database
+from relay.store.queue.announcements import SILENT_SECONDS, Announcing, Leadership, Look
 from tests.support.dispatching import TUNING, House
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
@@ -332,7 +332,7 @@ class Counting(MemoryBroker):
 async def test_of_two_dispatchers_one_announces_and_the_other_one_after_it(
     house: House, receiver: Receiver, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(surplus, "KEPT_WINDOWS", 1_000)  # nothing is passed on, which is announced as well
+    monkeypatch.setattr(rebalancer, "KEPT_WINDOWS", 1_000)  # nothing is passed on, which is announced as well
     brokers = [Counting(stream, consumer=str(number), emit=house.ear) for number in range(2)]
     for broker in brokers:
         broker.told = Counter()

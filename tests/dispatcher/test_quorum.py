@@ -11,9 +11,9 @@ from uuid import UUID
 import pytest
 
 from relay.dispatcher import Directory
-from relay.domain.delivery import DeliveryStatus
-from relay.domain.outcome import HandBackReason
-from relay.domain.telemetry import (
+from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.domain.delivery.outcome import HandBackReason
+from relay.domain.telemetry.events import (
     DeliveriesClaimed,
     DeliveriesHandedBack,
     Loop,
@@ -22,11 +22,11 @@ from relay.domain.telemetry import (
     QuorumRegained,
     ReceiptsClosed,
 )
-from relay.store.database import Database
-from relay.store.endpoints import Destinations
-from relay.store.journal import Journal, Voided
-from relay.store.queue import FIRST_LANE
-from relay.store.quorum import VOID_AFTER_SECONDS
+from relay.store.db.database import Database
+from relay.store.endpoints.config import Destinations
+from relay.store.journal.append import Journal, Voided
+from relay.store.queue.deliveries import FIRST_LANE
+from relay.store.replication.quorum import VOID_AFTER_SECONDS
 from relay.transports import http
 from tests.support.cluster import Cluster
 from tests.support.deliveries import new_id

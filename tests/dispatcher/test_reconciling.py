@@ -6,13 +6,20 @@ from dataclasses import replace
 
 import pytest
 
-from relay.dispatcher import reconciler
-from relay.domain.delivery import DeadReason, DeliveryStatus
-from relay.domain.endpoint import AckMode
-from relay.domain.receipt import ReceiptOutcome
-from relay.domain.telemetry import AttemptsRecorded, DeadLettered, LeasesLost, Loop, LoopSucceeded, ReceiptsRedriven
-from relay.store.acks import Acks, AckWanted
-from relay.store.health import Promises
+from relay.dispatcher.maintenance import ack_timeouts
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.endpoints.config import AckMode
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import (
+    AttemptsRecorded,
+    DeadLettered,
+    LeasesLost,
+    Loop,
+    LoopSucceeded,
+    ReceiptsRedriven,
+)
+from relay.store.maintenance.health import Promises
+from relay.store.queue.acks import Acks, AckWanted
 from tests.support.dispatching import TENANT, TUNING, House
 from tests.support.receiver import Receiver
 
@@ -23,7 +30,7 @@ HASTY = replace(TUNING, promises=Promises(ack_seconds=0.001))
 @pytest.fixture(autouse=True)
 def haste(monkeypatch: pytest.MonkeyPatch) -> None:
     """The reconciler looks often."""
-    monkeypatch.setattr(reconciler, "LEAST_SECONDS", 0.02)
+    monkeypatch.setattr(ack_timeouts, "LEAST_SECONDS", 0.02)
 
 
 async def test_a_2xx_of_an_endpoint_that_acks_itself_is_no_ack(house: House, receiver: Receiver) -> None:
@@ -46,7 +53,7 @@ async def test_what_nobody_acks_is_sent_again_to_it_alone_and_dead_after_twelve_
     async with house.dispatching(HASTY):
         await house.until(lambda: bool(house.heard(DeadLettered)))
     (told,) = house.heard(DeadLettered)
-    assert sum(each.count for each in house.heard(ReceiptsRedriven)) == reconciler.MOST_GENERATIONS - 1
+    assert sum(each.count for each in house.heard(ReceiptsRedriven)) == ack_timeouts.MOST_GENERATIONS - 1
     owed = {each.endpoint_id: each for each in (await house.receipt(receipt)).deliveries}
     dead, acked = owed.pop(silent), owed.popitem()[1]
     assert (dead.status, dead.attempts, dead.generation) == (DeliveryStatus.DEAD, 12, 11)

@@ -7,12 +7,12 @@ import hashlib
 import os
 from uuid import UUID
 
-from relay.domain.delivery import DeliveryStatus
-from relay.domain.receipt import ReceiptOutcome
-from relay.domain.telemetry import AttemptsRecorded
-from relay.store.redrive import NotRedrivable, Performed, Redrive, Redrives
-from relay.store.request_keys import KeptAnswer, RequestKey
-from relay.store.wakeups import WakeupSender
+from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import AttemptsRecorded
+from relay.store.dead_letters.idempotency import KeptAnswer, RequestKey
+from relay.store.dead_letters.redrive import NotRedrivable, Performed, Redrive, Redrives
+from relay.store.queue.wakeups import WakeupSender
 from tests.support.dispatching import TENANT, House
 from tests.support.scripted_server import OK, ScriptedServer, answering
 

@@ -6,10 +6,11 @@ from dataclasses import replace
 
 import pytest
 
-from relay.dispatcher import ClaimTuning, reaper
-from relay.domain.delivery import DeliveryStatus
-from relay.domain.receipt import ReceiptOutcome
-from relay.domain.telemetry import DeadLettered, LeasesReaped, Loop, LoopCrashed, LoopHeldUp, ReceiptsClosed
+from relay.dispatcher import ClaimTuning
+from relay.dispatcher.maintenance import reaper
+from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import DeadLettered, LeasesReaped, Loop, LoopCrashed, LoopHeldUp, ReceiptsClosed
 from tests.support.dispatching import TUNING, House
 from tests.support.receiver import Receiver
 from tests.support.refusing import DISK_FULL, READ_ONLY, accept_records, refuse_records

@@ -9,14 +9,14 @@ from dataclasses import replace
 
 import pytest
 
-from relay.dispatcher.alarm import Alarm
-from relay.dispatcher.reaper import Reaper
-from relay.dispatcher.reporter import LONGEST_SECONDS, Reporter
-from relay.domain.housekeeping import QueueMeasured
-from relay.store.database import Database
-from relay.store.health import DEFAULT_PROMISES, SILENT_REPORTER_SECONDS, Health
-from relay.store.queue import Queue
-from relay.store.signals import Signals
+from relay.dispatcher.maintenance.queue_metrics import LONGEST_SECONDS, Reporter
+from relay.dispatcher.maintenance.reaper import Reaper
+from relay.dispatcher.pipeline.wakeup import Alarm
+from relay.domain.telemetry.maintenance import QueueMeasured
+from relay.store.db.database import Database
+from relay.store.history.signals import Signals
+from relay.store.maintenance.health import DEFAULT_PROMISES, SILENT_REPORTER_SECONDS, Health
+from relay.store.queue.deliveries import Queue
 from tests.support.world import Ear, real_ambient
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from relay.dispatcher import reporter
-from relay.domain.housekeeping import QueueMeasured, ReportingEnded
+from relay.dispatcher.maintenance import queue_metrics
+from relay.domain.telemetry.maintenance import QueueMeasured, ReportingEnded
 from tests.support.dispatching import House
 
 END_THE_HOLDER = """
@@ -18,7 +18,7 @@ async def test_a_reporter_whose_session_has_ended_stops_showing_rows_at_once(
     house: House, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Not when it measures next: by then another one may have measured the same rows."""
-    monkeypatch.setattr(reporter, "EVERY_SECONDS", 3600.0)
+    monkeypatch.setattr(queue_metrics, "EVERY_SECONDS", 3600.0)
     async with house.dispatching():
         await house.until(lambda: bool(house.heard(QueueMeasured)))
         await house.execute(END_THE_HOLDER)

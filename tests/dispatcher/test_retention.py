@@ -11,11 +11,11 @@ from typing import Any
 import asyncpg
 import pytest
 
-from relay.dispatcher import maintainer, pruner, reporter
-from relay.domain.housekeeping import DaysDropped, DayTable, EventsPruned, QueueMeasured
-from relay.domain.receipt import ReceiptOutcome
-from relay.domain.telemetry import AttemptsRecorded, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
-from relay.store.retention import Windows
+from relay.dispatcher.maintenance import partitions, pruner, queue_metrics
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import AttemptsRecorded, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
+from relay.domain.telemetry.maintenance import DaysDropped, DayTable, EventsPruned, QueueMeasured
+from relay.store.maintenance.retention import Windows
 from tests.support.days import DROP_DAYS_TO_COME, age, make_day
 from tests.support.dispatching import TUNING, House
 from tests.support.receiver import Receiver
@@ -28,9 +28,9 @@ BUSY_SECONDS = 0.4
 @pytest.fixture(autouse=True)
 def often(monkeypatch: pytest.MonkeyPatch) -> None:
     """What is done each minute or hour is done several times a second."""
-    monkeypatch.setattr(maintainer, "EVERY_SECONDS", 0.3)
+    monkeypatch.setattr(partitions, "EVERY_SECONDS", 0.3)
     monkeypatch.setattr(pruner, "EVERY_SECONDS", 0.3)
-    monkeypatch.setattr(reporter, "EVERY_SECONDS", 0.3)
+    monkeypatch.setattr(queue_metrics, "EVERY_SECONDS", 0.3)
 
 
 async def value(house: House, sql: str) -> Any:  # a column of any type

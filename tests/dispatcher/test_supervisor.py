@@ -14,8 +14,8 @@ from relay.dispatcher.supervisor import (
     LoopEnded,
     supervise,
 )
-from relay.domain.telemetry import Loop, LoopCrashed, LoopHeldUp, LoopStopped
-from relay.store.faults import StoreBusy, StoreRefused, StoreUnavailable
+from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp, LoopStopped
+from relay.store.db.errors import StoreBusy, StoreRefused, StoreUnavailable
 from tests.support.world import Ear, real_ambient
 
 

@@ -6,8 +6,8 @@ from uuid import UUID
 
 import pytest
 
-from relay.dispatcher.lanes import FIRST_WINDOW, Lanes
-from relay.dispatcher.surplus import KEPT_WINDOWS, LONGEST_PASS_SECONDS, PASS_SECONDS, Surplus
+from relay.dispatcher.broker.rebalancer import KEPT_WINDOWS, LONGEST_PASS_SECONDS, PASS_SECONDS, Surplus
+from relay.dispatcher.pipeline.endpoint_queues import FIRST_WINDOW, Lanes
 
 LANE, OTHER = UUID(int=1), UUID(int=2)
 KEPT = KEPT_WINDOWS * FIRST_WINDOW

@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from relay.domain.failure import FailureReason
-from relay.metrics.names import TABLE
+from relay.domain.events.ingest_failure import FailureReason
+from relay.observability.metrics.definitions import TABLE
 from tests.docs.tree import ROOT
 from tests.support.prometheus import alerts
 from tests.support.promql import known_series

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import relay
-from relay.domain.diagram import breaker_diagram, delivery_diagram
+from scripts.docs.diagrams import breaker_diagram, delivery_diagram
 
 ROOT = Path(__file__).parents[2]
 PAGE = ROOT / "docs" / "architecture.md"

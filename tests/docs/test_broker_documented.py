@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from relay.broker import address, faults
+from relay.broker import address, errors
 from tests.docs.tree import ROOT
 
 PAGE = (ROOT / "docs" / "deployment.md").read_text(encoding="utf-8")
@@ -18,5 +18,5 @@ def test_every_option_of_the_url_is_documented() -> None:
 
 def test_the_rights_of_the_page_are_those_that_a_refusal_names() -> None:
     (line,) = re.findall(r"ACL SETUSER relay on >password ([^`]*)`", PAGE)
-    named = re.findall(r"[~+]\S+?(?=[\s,]|$)", faults._SAID["NOPERM"].format(stream=address.STREAM))
+    named = re.findall(r"[~+]\S+?(?=[\s,]|$)", errors._SAID["NOPERM"].format(stream=address.STREAM))
     assert set(line.split()) == set(named)

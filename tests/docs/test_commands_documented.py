@@ -10,9 +10,9 @@ import click
 import pytest
 
 from relay.cli.main import COMMANDS, relay
-from relay.cli.reference import commands, example_of
-from relay.cli.streams import Streams
+from relay.cli.output.streams import Streams
 from scripts import generate_docs
+from scripts.docs.cli_reference import commands, example_of
 
 ALL = [(ctx.command_path, ctx, command) for ctx, command in commands()]
 

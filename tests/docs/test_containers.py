@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from relay.app.crew import KILLED_SECONDS
-from relay.app.roles import Role, bounds
+from relay.process.roles import Role, bounds
+from relay.process.worker_pool import KILLED_SECONDS
 from relay.settings import read
 from tests.docs.tree import ROOT
 from tests.support.containers import COMPOSE, HADOLINT, ask, compose, dockerfile

@@ -2,7 +2,7 @@
 
 import re
 
-from relay.domain.delivery import DeadReason
+from relay.domain.delivery.lifecycle import DeadReason
 from tests.docs.tree import ROOT
 
 PAGE = (ROOT / "docs" / "http-api.md").read_text(encoding="utf-8")

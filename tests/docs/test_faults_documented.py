@@ -1,7 +1,7 @@
 """Claims about ``docs/verify.md``: every kind of fault, and every field of the answer, stands there."""
 
-from relay.cli.commands.verify import document
-from relay.domain.verification import FaultKind, FaultsFound, PartitionAccount, Tally, Verification
+from relay.cli.commands.admin.verify import document
+from relay.domain.events.verification import FaultKind, FaultsFound, PartitionAccount, Tally, Verification
 from scripts.generate_docs import COMMAND, FAULTS
 
 

@@ -1,6 +1,7 @@
 """Claims about the page of the load test: it shows what was measured, and nothing else."""
 
-from relay.loadtest import sweep, sweep_report
+from relay.tools.loadtest.reports import sweep as sweep_report
+from relay.tools.loadtest.scenarios import sweep
 from scripts.generate_docs import COMMAND, SWEEP, SWEEP_PAGE, SWEEP_RESULT
 
 HOW = f"run `{COMMAND}` and commit what it writes; `make load-test` measures anew"

@@ -7,13 +7,13 @@ from functools import cache
 
 import pytest
 
-from relay.domain import telemetry as t
-from relay.domain.attempt import AckFact
-from relay.domain.delivery import DeadReason
-from relay.domain.outcome import Bury, HandBack, HandBackReason, OutcomeReason, Received, Retry
-from relay.metrics import logs
-from relay.metrics.glossary import FIELDS, PLAIN, events, fields_of
-from relay.metrics.lines import ATTEMPT_EVENTS, log_listener
+from relay.domain.delivery.attempt import AckFact
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.outcome import Bury, HandBack, HandBackReason, OutcomeReason, Received, Retry
+from relay.domain.telemetry import events as t
+from relay.observability.logs import formatting
+from relay.observability.logs.definitions import FIELDS, PLAIN, events, fields_of
+from relay.observability.logs.listener import ATTEMPT_EVENTS, log_listener
 from relay.settings import LogLevel
 from scripts.generate_docs import COMMAND, LOGS
 from tests.docs.tree import SOURCE, modules
@@ -99,7 +99,7 @@ def test_the_lines_of_attempts_have_documented_names_and_fields(caplog: pytest.L
         Bury(DeadReason.EXHAUSTED, OutcomeReason.TIMED_OUT),
         HandBack(HandBackReason.LOCAL),
     ]
-    told: list[logs.Told] = []
+    told: list[formatting.Told] = []
     with caplog.at_level(LogLevel.DEBUG.upper(), logger="relay"):
         listener = log_listener(tell=told.extend)
         listener(t.attempts_recorded([attempt(verdict=verdict) for verdict in verdicts], 0.0))

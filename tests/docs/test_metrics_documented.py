@@ -2,7 +2,7 @@
 
 import re
 
-from relay.metrics.names import TABLE
+from relay.observability.metrics.definitions import TABLE
 from scripts.generate_docs import COMMAND, METRICS
 
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from relay.cli.reference import commands
 from relay.settings import rows
+from scripts.docs.cli_reference import commands
 from tests.docs.tree import ROOT, project_files
 
 SETTINGS = {row.name for row in rows()} | {f"{row.name}_FILE" for row in rows() if row.kind.secret}

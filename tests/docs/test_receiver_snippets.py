@@ -26,9 +26,9 @@ import standardwebhooks
 import stripe
 import svix.webhooks
 
-from relay.domain.endpoint import SignatureProfile
-from relay.domain.secret import Secret
-from relay.domain.signing import prepare
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.signing import prepare
 from scripts import generate_docs
 from tests.support import tools
 from tests.support.pages import all_blocks, block

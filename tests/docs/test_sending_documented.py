@@ -2,11 +2,11 @@
 
 import re
 
-from relay.domain.headers import MAX_BYTES, MAX_HEADERS
-from relay.domain.refusal import RefusalReason
-from relay.domain.sending import ErrorClass
-from relay.domain.target import MAX_URL_CHARACTERS
-from relay.sender import ResolverLimits, SendLimits
+from relay.domain.delivery.headers import MAX_BYTES, MAX_HEADERS
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.egress.rejection import RefusalReason
+from relay.domain.egress.url import MAX_URL_CHARACTERS
+from relay.net import ResolverLimits, SendLimits
 from relay.settings import rows
 from scripts.generate_docs import COMMAND, REFUSALS
 

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from relay.app.crew import KILLED_SECONDS
-from relay.app.roles import Role, bounds
-from relay.app.worker import OPEN_FILES
+from relay.process.roles import Role, bounds
+from relay.process.worker import OPEN_FILES
+from relay.process.worker_pool import KILLED_SECONDS
 from relay.settings import read
 from tests.support.containers import PROGRAMS
 from tests.support.pages import block

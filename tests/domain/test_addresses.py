@@ -5,8 +5,15 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.addresses import SPECIAL_IPV4, SPECIAL_IPV6, SpecialRange, classify, read_address, translated_by_nat64
-from relay.domain.refusal import RefusalReason
+from relay.domain.egress.addresses import (
+    SPECIAL_IPV4,
+    SPECIAL_IPV6,
+    SpecialRange,
+    classify,
+    read_address,
+    translated_by_nat64,
+)
+from relay.domain.egress.rejection import RefusalReason
 from tests.support.forbidden import REFUSED_IPV4, REFUSED_IPV6, samples
 
 METADATA = """

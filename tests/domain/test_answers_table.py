@@ -2,9 +2,9 @@
 
 import re
 
-from relay.domain.answers_table import STATUSES, reference
-from relay.domain.outcome import OutcomeReason, rule
-from relay.domain.sending import ErrorClass, SendFacts
+from relay.domain.delivery.outcome import OutcomeReason, rule
+from relay.domain.delivery.request import ErrorClass, SendFacts
+from scripts.docs.responses_table import STATUSES, reference
 
 ROWS = {row.split(" | ")[2].strip("`"): row.split(" | ")[0] for row in reference().splitlines()[2:]}
 

@@ -6,8 +6,8 @@ from datetime import UTC, datetime
 
 import pytest
 
-from relay.domain.ambient import Ambient
-from relay.domain.attempt import WORDS_LIMIT, snippet_text, words_of
+from relay.domain.delivery.attempt import WORDS_LIMIT, snippet_text, words_of
+from relay.domain.runtime import Ambient
 
 
 @pytest.mark.parametrize(

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import fields, replace
 
-from relay.domain.audit import FieldChange, config_changes, config_details, proof_changes
-from relay.domain.credentials import Proof, SourceProof
-from relay.domain.endpoint import AckMode, EndpointConfig, SignatureProfile, Transport
+from relay.domain.auth.audit import FieldChange, config_changes, config_details, proof_changes
+from relay.domain.auth.credentials import Proof, SourceProof
+from relay.domain.endpoints.config import AckMode, EndpointConfig, SignatureProfile, Transport
 
 OLD = EndpointConfig(name="ledger", url="https://example.com/old-token", headers={"X-Api-Key": "old-token"})
 NEW = EndpointConfig(

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.authority import Authority, authority_of
+from relay.domain.url_authority import Authority, authority_of
 
 SPECIAL = st.text(alphabet=":/?#@,[]a1%\n", max_size=24)
 

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.backoff import DEFAULT, FOR_A_DAY, PATIENT, RetryPolicy, delay, next_try
+from relay.domain.delivery.backoff import DEFAULT, FOR_A_DAY, PATIENT, RetryPolicy, delay, next_try
 
 MIDDLE = 0.5
 draws = st.floats(0, 1, exclude_max=True)

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.breaker import (
+from relay.domain.delivery.circuit_breaker import (
     MOVES,
     Breaker,
     BreakerPolicy,

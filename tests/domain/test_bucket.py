@@ -5,7 +5,7 @@ from dataclasses import replace
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.bucket import SET_BACK_SECONDS, Bucket
+from relay.domain.delivery.token_bucket import SET_BACK_SECONDS, Bucket
 
 FULL = Bucket(rate=10.0, burst=20.0, tokens=20.0, at=100.0)
 TICK = 1 / 64

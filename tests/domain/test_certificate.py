@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.certificate import (
+from relay.domain.auth.certificate import (
     LONGEST_SUBJECT,
     Alternatives,
     InvalidSubject,

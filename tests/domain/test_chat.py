@@ -6,7 +6,10 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from relay.domain.chat import (
+from relay.domain.auth.secret import Secret
+from relay.domain.egress.rejection import Refusal, RefusalReason
+from relay.domain.egress.url import Target, read_target
+from relay.domain.endpoints.chat import (
     CHAT_TRANSPORTS,
     LONGEST_TOKEN,
     Chat,
@@ -17,11 +20,8 @@ from relay.domain.chat import (
     secret_part,
     transport_of,
 )
-from relay.domain.endpoint import Transport
-from relay.domain.refusal import Refusal, RefusalReason
-from relay.domain.secret import Secret
-from relay.domain.signing import InvalidSecret
-from relay.domain.target import Target, read_target
+from relay.domain.endpoints.config import Transport
+from relay.domain.endpoints.signing import InvalidSecret
 
 TELEGRAM, DISCORD = Transport.TELEGRAM, Transport.DISCORD
 BOT = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"

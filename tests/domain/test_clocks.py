@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from relay.domain.clocks import seconds_ahead
+from relay.domain.clock_skew import seconds_ahead
 
 ASKED = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 

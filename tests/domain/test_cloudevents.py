@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.cloudevents import (
+from relay.domain.events.cloudevents import (
     LONGEST_ID,
     CloudEvent,
     InvalidCloudEvent,
@@ -18,7 +18,7 @@ from relay.domain.cloudevents import (
     decode_header,
     is_uri_reference,
 )
-from relay.domain.idempotency import check_key
+from relay.domain.events.idempotency import check_key
 
 LEAST = {"specversion": "1.0", "id": "A234-1234-1234", "source": "/mycontext", "type": "com.example.someevent"}
 

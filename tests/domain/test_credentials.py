@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.credentials import (
+from relay.domain.auth.credentials import (
     ADMINISTERING,
     NOTHING,
     CredentialFault,

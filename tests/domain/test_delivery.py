@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.delivery import MOVES, DeliveryMove, DeliveryStatus, IllegalMove, move
+from relay.domain.delivery.lifecycle import MOVES, DeliveryMove, DeliveryStatus, IllegalMove, move
 
 PENDING, IN_FLIGHT = DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT
 DELIVERED, DEAD, VOID = DeliveryStatus.DELIVERED, DeliveryStatus.DEAD, DeliveryStatus.VOID

@@ -2,8 +2,8 @@
 
 import re
 
-from relay.domain import breaker, delivery
-from relay.domain.diagram import breaker_diagram, delivery_diagram, diagram
+from relay.domain.delivery import circuit_breaker, lifecycle
+from scripts.docs.diagrams import breaker_diagram, delivery_diagram, diagram
 
 ARROW = re.compile(r"    (\w+) --> (\w+): (\w+(?:, \w+)*)")
 
@@ -19,15 +19,15 @@ def arrows(text: str) -> dict[tuple[str, str], str]:
 
 
 def test_the_diagram_of_a_delivery_has_the_moves_of_its_table() -> None:
-    assert arrows(delivery_diagram()) == delivery.MOVES
+    assert arrows(delivery_diagram()) == lifecycle.MOVES
 
 
 def test_the_diagram_of_a_breaker_has_the_moves_of_its_table() -> None:
-    assert arrows(breaker_diagram()) == breaker.MOVES
+    assert arrows(breaker_diagram()) == circuit_breaker.MOVES
 
 
 def test_moves_between_the_same_states_share_an_arrow() -> None:
-    state, move = breaker.BreakerState, breaker.BreakerMove
+    state, move = circuit_breaker.BreakerState, circuit_breaker.BreakerMove
     table = {
         (state.CLOSED, move.TRIP): state.OPEN,
         (state.OPEN, move.PROBE): state.CLOSED,

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.addresses import SPECIAL_IPV4, SPECIAL_IPV6
-from relay.domain.egress import (
+from relay.domain.egress.addresses import SPECIAL_IPV4, SPECIAL_IPV6
+from relay.domain.egress.policy import (
     NEVER_OPENED,
     OPENED_FOR_DEVELOPMENT,
     EgressPolicy,

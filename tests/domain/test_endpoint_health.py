@@ -8,7 +8,8 @@ from uuid import UUID
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.endpoint_health import (
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.endpoints.health import (
     SLOTS,
     RecentAttempt,
     failures,
@@ -16,7 +17,6 @@ from relay.domain.endpoint_health import (
     rates,
     slots,
 )
-from relay.domain.outcome import OutcomeClass
 
 NOW = datetime(2026, 11, 30, 9, tzinfo=UTC)
 HOUR = 3600.0

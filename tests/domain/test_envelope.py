@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.envelope import PARTITIONS, Envelope, JournalPosition
+from relay.domain.events.envelope import PARTITIONS, Envelope, JournalPosition
 
 
 def test_a_position_is_written_with_two_digits_of_partition() -> None:

@@ -6,8 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain import signing
-from relay.domain.headers import (
+from relay.domain.delivery.headers import (
     MAX_BYTES,
     MAX_HEADERS,
     InvalidHeaders,
@@ -18,6 +17,7 @@ from relay.domain.headers import (
     wire_id,
     wire_value,
 )
+from relay.domain.endpoints import signing
 
 RESERVED_EXAMPLES = """
     Host Connection Keep-Alive TE Trailer Transfer-Encoding Upgrade Proxy-Connection Proxy-Authorization HTTP2-Settings

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from relay.domain.housekeeping import rest_seconds
+from relay.domain.telemetry.maintenance import rest_seconds
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.idempotency import InvalidKey, fingerprint, parse_key
+from relay.domain.events.idempotency import InvalidKey, fingerprint, parse_key
 
 KEYS = st.text(st.characters(min_codepoint=0x21, max_codepoint=0x7E), min_size=1, max_size=255)
 

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.credentials import KEY_ACTOR
-from relay.domain.naming import InvalidName, check_name, check_source_name, check_tenant_id, partition_of
+from relay.domain.auth.credentials import KEY_ACTOR
+from relay.domain.auth.source_names import InvalidName, check_name, check_source_name, check_tenant_id, partition_of
 
 GOOD = [
     (check_source_name, ["a", "billing", "eu/billing-2.prod", "A_b", "x" * 100]),

@@ -4,10 +4,9 @@ from datetime import UTC, datetime
 
 import pytest
 
-from relay.domain.backoff import DEFAULT, PATIENT, RetryPolicy
-from relay.domain.delivery import DeadReason
-from relay.domain.endpoint import AckMode
-from relay.domain.outcome import (
+from relay.domain.delivery.backoff import DEFAULT, PATIENT, RetryPolicy
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.outcome import (
     Acked,
     Bury,
     HandBack,
@@ -23,7 +22,8 @@ from relay.domain.outcome import (
     of_another_configuration,
     rule,
 )
-from relay.domain.sending import ErrorClass, Meaning, Phases, SendFacts
+from relay.domain.delivery.request import ErrorClass, Meaning, Phases, SendFacts
+from relay.domain.endpoints.config import AckMode
 
 NOW = datetime(2026, 11, 30, 8, 49, 37, tzinfo=UTC)
 TRANSPORT_FAILURES = {

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.receipt import (
+from relay.domain.events.receipt import (
     BOUNDARY_OF,
     Boundary,
     Moment,

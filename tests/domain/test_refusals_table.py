@@ -4,9 +4,9 @@ from ipaddress import ip_network
 
 import pytest
 
-from relay.domain.egress import EgressPolicy, judge_address
-from relay.domain.refusal import RefusalReason
-from relay.domain.refusals_table import BY_RANGE, FOR_DEVELOPMENT, reference
+from relay.domain.egress.policy import EgressPolicy, judge_address
+from relay.domain.egress.rejection import RefusalReason
+from scripts.docs.rejections_table import BY_RANGE, FOR_DEVELOPMENT, reference
 
 ROWS = {cells[1].strip("` "): cells[2:4] for line in reference().splitlines()[2:] if (cells := line.split("|"))}
 

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.retry_after import parse
+from relay.domain.delivery.retry_after import parse
 
 NOW = datetime(2026, 11, 30, 8, 49, 37, tzinfo=UTC)
 PIECES = [

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.routing import (
+from relay.domain.events.routing import (
     InvalidEventType,
     InvalidPattern,
     Rule,

@@ -2,8 +2,8 @@
 
 import pytest
 
-from relay.domain.backoff import DEFAULT, PATIENT
-from relay.domain.schedule_table import duration, reference, waits
+from relay.domain.delivery.backoff import DEFAULT, PATIENT
+from scripts.docs.retry_table import duration, reference, waits
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from relay.domain.schema import InvalidSchemaName, SchemaName, read_name, read_number
+from relay.domain.events.schema import InvalidSchemaName, SchemaName, read_name, read_number
 
 
 @pytest.mark.parametrize(

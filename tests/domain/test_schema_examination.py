@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.schema_examination import DIALECT, MOST_STEPS, InvalidSchema, Work, examine
+from relay.domain.events.schema_limits import DIALECT, MOST_STEPS, InvalidSchema, Work, examine
 
 TREE = {"type": "object", "properties": {"children": {"type": "array", "items": {"$ref": "#"}}}}
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from relay.domain.secret import Secret
+from relay.domain.auth.secret import Secret
 
 TEXT = "whsec_do-not-print-me"
 

@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain import signals
-from relay.domain.delivery import DeadReason
-from relay.domain.signals import NormalRange, SignalVerdict
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.telemetry import signals
+from relay.domain.telemetry.signals import NormalRange, SignalVerdict
 
 SECONDS = st.floats(signals.SHORTEST_SECONDS, signals.LONGEST_SECONDS)
 

@@ -10,10 +10,17 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.endpoint import SignatureProfile
-from relay.domain.secret import Secret
-from relay.domain.signed import WINDOW_SECONDS, InvalidSignature, Signed, fingerprint, name_of, read_signature
-from relay.domain.signing import Signer, prepare
+from relay.domain.auth.secret import Secret
+from relay.domain.auth.signed_requests import (
+    WINDOW_SECONDS,
+    InvalidSignature,
+    Signed,
+    fingerprint,
+    name_of,
+    read_signature,
+)
+from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.signing import Signer, prepare
 
 SECRET = "whsec_" + "k" * 44
 NOW = 1_800_000_000.0

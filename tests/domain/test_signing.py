@@ -12,9 +12,9 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from relay.domain.endpoint import SignatureProfile
-from relay.domain.secret import Secret
-from relay.domain.signing import InvalidSecret, Signer, check_secret, new_secret, prepare
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.signing import InvalidSecret, Signer, check_secret, new_secret, prepare
 
 DELIVERY = UUID("0197c0de-0000-7000-8000-000000000001")
 AT = 1_614_265_330

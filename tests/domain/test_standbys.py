@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.standbys import NO_STANDBYS, ServerSays, Standbys, read_standbys, shortcoming
+from relay.domain.quorum import NO_STANDBYS, ServerSays, Standbys, read_standbys, shortcoming
 
 STRONG = ServerSays(standby_names="ANY 1 (r2, r3)", levels=("on",), fsync="on", sees_standbys=True)
 

@@ -5,8 +5,8 @@ from urllib.parse import urlsplit
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from relay.domain.refusal import Refusal
-from relay.domain.target import MAX_URL_CHARACTERS, Target, read_target
+from relay.domain.egress.rejection import Refusal
+from relay.domain.egress.url import MAX_URL_CHARACTERS, Target, read_target
 from tests.support.odd_urls import REFUSED, TAKEN
 
 

@@ -4,12 +4,12 @@ import dataclasses
 
 import pytest
 
-from relay.domain import housekeeping, telemetry
-from relay.domain.broadcast import Broadcast
-from relay.domain.delivery import DeadReason
-from relay.domain.outcome import Bury, OutcomeClass, OutcomeReason
-from relay.domain.sending import ErrorClass
-from relay.domain.telemetry import (
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.outcome import Bury, OutcomeClass, OutcomeReason
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.telemetry import events, maintenance
+from relay.domain.telemetry.broadcast import Broadcast
+from relay.domain.telemetry.events import (
     KINDS,
     Happening,
     LeasesReaped,
@@ -33,7 +33,7 @@ DEAD = ACKED._replace(
 def test_every_record_of_the_modules_that_can_happen_is_in_the_union() -> None:
     records = {
         thing
-        for module in (telemetry, housekeeping)
+        for module in (events, maintenance)
         for thing in vars(module).values()
         if isinstance(thing, type) and dataclasses.is_dataclass(thing) and thing.__module__ == module.__name__
     }

@@ -1,6 +1,6 @@
 """An attempt continues its event's trace, and an invalid field never travels on."""
 
-from relay.domain.trace import TRACE_ENTROPY_BYTES, TraceParent, next_traceparent, read_traceparent
+from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES, TraceParent, next_traceparent, read_traceparent
 
 TRACE, PARENT = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 ENTROPY = bytes(range(1, TRACE_ENTROPY_BYTES + 1))

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.verification import (
+from relay.domain.events.verification import (
     MEANINGS,
     NAMED,
     Account,

@@ -8,12 +8,12 @@ import logging
 import asyncpg
 import pytest
 
-from relay.domain.telemetry import AppendCommitted
-from relay.gateway import appender, pacing
-from relay.store.database import Database
-from relay.store.faults import DataRefused, StoreUnavailable
-from relay.store.journal import Journal
-from relay.store.wakeups import CHANNEL, WakeupListener, WakeupSender
+from relay.domain.telemetry.events import AppendCommitted
+from relay.gateway.append import appender, pacing
+from relay.store.db.database import Database
+from relay.store.db.errors import DataRefused, StoreUnavailable
+from relay.store.journal.append import Journal
+from relay.store.queue.wakeups import CHANNEL, WakeupListener, WakeupSender
 from tests.gateway.world import World, event
 from tests.support.asgi import Reply
 from tests.support.said import said

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from relay.domain import ids
-from relay.domain.telemetry import (
+from relay.domain.telemetry.events import (
     AppendCommitted,
     EventsAccepted,
     IdempotentReplay,
@@ -18,7 +18,7 @@ from relay.domain.telemetry import (
     RequestRefused,
     RequestServed,
 )
-from relay.gateway.groups import MOST_ROWS
+from relay.gateway.append.groups import MOST_ROWS
 from tests.gateway.world import BATCH_PATH, JSON, MAX_BATCH_BYTES, MAX_PAYLOAD_BYTES, TENANT, World, element, event
 from tests.support.asgi import Reply
 
@@ -282,7 +282,7 @@ async def test_a_batch_that_finds_no_room_is_refused_whole(world: World) -> None
 async def test_an_event_that_the_database_cannot_hold_is_refused_alone_in_a_batch(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("relay.gateway.elements.check_event_type", lambda text: text)
+    monkeypatch.setattr("relay.gateway.parsing.batch.check_event_type", lambda text: text)
     reply = await world.post_batch([element(event_id="a"), element("nul\x00inside"), element(event_id="b")])
     assert codes(reply) == ["stored", "unstorable", "stored"]
     rows = await world.sql("select event_id from journal order by event_id")

@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from relay.domain import ids
-from relay.domain.cloudevents import CloudEvent
-from relay.domain.telemetry import RejectReason, RequestRefused
+from relay.domain.events.cloudevents import CloudEvent
+from relay.domain.telemetry.events import RejectReason, RequestRefused
 from tests.gateway.world import TENANT, World
 from tests.support.asgi import Reply
 

@@ -6,9 +6,9 @@ import json
 
 import pytest
 
-from relay.domain.cloudevents import CloudEvent
-from relay.gateway.cloudevents import MOST_HEADER_BYTES, Mode, Read, read_cloudevent, read_mode
-from relay.gateway.headers import read_headers
+from relay.domain.events.cloudevents import CloudEvent
+from relay.gateway.parsing.cloudevents import MOST_HEADER_BYTES, Mode, Read, read_cloudevent, read_mode
+from relay.gateway.parsing.headers import read_headers
 from relay.web.problems import ErrorCode, Refused
 
 LEAST = {"ce-specversion": "1.0", "ce-id": "A-1", "ce-source": "/billing", "ce-type": "invoice.paid"}

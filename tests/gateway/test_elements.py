@@ -14,7 +14,7 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from relay.gateway.elements import MOST_EVENTS, Element, read_elements
+from relay.gateway.parsing.batch import MOST_EVENTS, Element, read_elements
 from relay.web.problems import ErrorCode, Problem, Refused
 from tests.gateway.test_payload import any_text, json_values, str_of_no_type
 

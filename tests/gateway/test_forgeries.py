@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from relay.domain.signed import Signed
-from relay.domain.signing import Signer
+from relay.domain.auth.signed_requests import Signed
+from relay.domain.endpoints.signing import Signer
 from tests.gateway.world import World, event
 from tests.support.administration import Made, bearer, signed
 from tests.support.asgi import served

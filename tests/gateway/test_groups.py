@@ -10,16 +10,16 @@ from datetime import UTC, datetime
 
 import pytest
 
-from relay.domain.envelope import Envelope, JournalPosition
-from relay.domain.routing import Rule, RuleSet
-from relay.gateway.groups import MOST_BYTES, MOST_ROWS, REUSED, Group, take_group, verdicts
-from relay.gateway.routes import Routes
-from relay.gateway.submission import Line, Outcome, Replayed, Stored, Submission
-from relay.store.barrier import Durability
-from relay.store.journal import Appended, AppendResult, Versions
-from relay.store.rules import Snapshot
-from relay.store.schemas import Catalogue
-from relay.web.credentials import ANONYMOUS, Caller
+from relay.domain.events.envelope import Envelope, JournalPosition
+from relay.domain.events.routing import Rule, RuleSet
+from relay.gateway.append.groups import MOST_BYTES, MOST_ROWS, REUSED, Group, take_group, verdicts
+from relay.gateway.append.submission import Line, Outcome, Replayed, Stored, Submission
+from relay.gateway.route_cache import Routes
+from relay.store.journal.append import Appended, AppendResult, Versions
+from relay.store.journal.routing_rules import Snapshot
+from relay.store.journal.schemas import Catalogue
+from relay.store.replication.barrier import Durability
+from relay.web.auth.caller import ANONYMOUS, Caller
 from tests.gateway.world import TENANT, new_id
 
 NOW = datetime(2026, 1, 31, 9, 5, tzinfo=UTC)

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.gateway.headers import (
+from relay.gateway.parsing.headers import (
     OPAQUE,
     read_content_type,
     read_context,

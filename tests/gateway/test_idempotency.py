@@ -7,7 +7,7 @@ from collections import Counter
 
 import pytest
 
-from relay.domain.telemetry import IdempotentReplay, RejectReason, RequestRefused
+from relay.domain.telemetry.events import IdempotentReplay, RejectReason, RequestRefused
 from tests.gateway.world import JSON, World, event
 from tests.support.asgi import Reply
 

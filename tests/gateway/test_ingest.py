@@ -9,9 +9,9 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from relay.domain import ids
-from relay.domain.delivery import DeadReason
-from relay.domain.routing import LONGEST_TYPE
-from relay.domain.telemetry import (
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.events.routing import LONGEST_TYPE
+from relay.domain.telemetry.events import (
     AppendCommitted,
     DeadLettered,
     EventsAccepted,

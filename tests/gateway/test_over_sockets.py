@@ -8,9 +8,9 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from relay.gateway import batch
-from relay.gateway.ingest import PATH
-from relay.web.serving import by_path
+from relay.gateway.routes import batch
+from relay.gateway.routes.single import PATH
+from relay.web.middleware import by_path
 from tests.gateway.world import MAX_BATCH_BYTES, MAX_PAYLOAD_BYTES, World, element, event
 from tests.support.asgi import served
 

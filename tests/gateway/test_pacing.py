@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from relay.gateway.pacing import CROWD, LONGEST_SECONDS, Pace
+from relay.gateway.append.pacing import CROWD, LONGEST_SECONDS, Pace
 
 
 def test_the_first_append_waits_for_nobody() -> None:

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from relay.gateway.payload import read_type
+from relay.gateway.parsing.payload import read_type
 from relay.web.json_bodies import without_halves
 from relay.web.problems import ErrorCode, Refused
 

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from relay.domain.telemetry import AppendCommitted, DurabilityKnown, QuorumLost, QuorumRegained
-from relay.gateway import confirming
-from relay.store.journal import Journal
+from relay.domain.telemetry.events import AppendCommitted, DurabilityKnown, QuorumLost, QuorumRegained
+from relay.gateway.append import confirmation
+from relay.store.journal.append import Journal
 from tests.gateway.world import World, event
 from tests.support.asgi import Reply
 from tests.support.cluster import Cluster
@@ -119,7 +119,7 @@ async def test_an_event_that_matches_nothing_is_void_too_and_no_dead_letter(worl
 async def test_a_quorum_that_comes_back_before_the_void_makes_it_a_202_after_all(
     world: World, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(confirming, "VOID_SECONDS", DEADLINE)
+    monkeypatch.setattr(confirmation, "VOID_SECONDS", DEADLINE)
     await world.subscribe()
     cluster.freeze()
     posting = asyncio.create_task(world.post())
@@ -155,7 +155,7 @@ async def test_what_a_replay_at_another_gateway_was_told_is_not_taken_back(
     world: World, cluster: Cluster, cluster_database: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The first gateway's void is late: another one has proved the event meanwhile, and more was written since."""
-    monkeypatch.setattr(confirming, "VOID_SECONDS", DEADLINE)
+    monkeypatch.setattr(confirmation, "VOID_SECONDS", DEADLINE)
     may_void, void = asyncio.Event(), Journal.void
 
     async def late(journal: Journal, *args: Any, **kwargs: Any) -> Any:

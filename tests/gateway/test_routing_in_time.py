@@ -7,8 +7,8 @@ import asyncio
 import pytest
 
 from relay.domain import ids
-from relay.gateway import appender
-from relay.web.credentials import ANONYMOUS
+from relay.gateway.append import appender
+from relay.web.auth.caller import ANONYMOUS
 from relay.web.problems import ErrorCode, Refused
 from tests.gateway.world import TENANT, World, event
 

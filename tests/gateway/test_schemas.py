@@ -10,10 +10,10 @@ from typing import Any
 
 import pytest
 
-from relay.domain.telemetry import RejectReason, RequestRefused
-from relay.web import judging
-from relay.web.credentials import ANONYMOUS
-from relay.web.judging import Weighed
+from relay.domain.telemetry.events import RejectReason, RequestRefused
+from relay.sandbox import pool
+from relay.sandbox.pool import Weighed
+from relay.web.auth.caller import ANONYMOUS
 from relay.web.problems import FieldFault
 from tests.gateway.world import JSON, TENANT, World, element, event
 from tests.support.asgi import Reply
@@ -220,7 +220,7 @@ async def test_a_schema_that_could_not_be_read_is_read_anew_for_the_next_event(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await world.put_schema("invoice.paid/v1", True)
-    monkeypatch.setattr(judging, "WAITING_SECONDS", 0.05)
+    monkeypatch.setattr(pool, "WAITING_SECONDS", 0.05)
     async with world.judge._first.turn("whoever"):
         assert (await world.post()).code == "overloaded"
     monkeypatch.undo()

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.domain.telemetry import RejectReason, RequestRefused
+from relay.domain.telemetry.events import RejectReason, RequestRefused
 from tests.gateway.world import World, element, event
 from tests.support.administration import Made, bearer, signed
 from tests.support.asgi import Reply

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from relay.domain.telemetry import RequestServed
-from relay.domain.trace import ServedTrace, read_traceparent
-from relay.gateway.headers import TRACEPARENT
-from relay.gateway.tracing import ENTROPY_BYTES, RequestTrace
+from relay.domain.delivery.trace_context import ServedTrace, read_traceparent
+from relay.domain.telemetry.events import RequestServed
+from relay.gateway.parsing.headers import TRACEPARENT
+from relay.gateway.routes.tracing import ENTROPY_BYTES, RequestTrace
 from tests.gateway.world import World
 
 TRACE, SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"

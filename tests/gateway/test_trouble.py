@@ -11,10 +11,16 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from relay.domain.ambient import Ambient
-from relay.domain.failure import FailureReason
-from relay.domain.telemetry import AppendCommitted, JournalCouldNotWrite, RejectReason, RequestFailed, RequestRefused
-from relay.gateway.appender import (
+from relay.domain.events.ingest_failure import FailureReason
+from relay.domain.runtime import Ambient
+from relay.domain.telemetry.events import (
+    AppendCommitted,
+    JournalCouldNotWrite,
+    RejectReason,
+    RequestFailed,
+    RequestRefused,
+)
+from relay.gateway.append.appender import (
     ANSWER_SECONDS,
     APPEND_SECONDS,
     FIRST_PAUSE_SECONDS,
@@ -22,9 +28,9 @@ from relay.gateway.appender import (
     REDONE_SECONDS,
     Appender,
 )
-from relay.gateway.submission import Submission
-from relay.store.faults import StoreUnavailable
-from relay.store.journal import Journal
+from relay.gateway.append.submission import Submission
+from relay.store.db.errors import StoreUnavailable
+from relay.store.journal.append import Journal
 from tests.gateway.world import World, event
 from tests.support.asgi import Reply
 from tests.support.said import said

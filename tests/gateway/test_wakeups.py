@@ -8,8 +8,8 @@ from typing import cast
 
 import pytest
 
-from relay.gateway.wakeups import SPACING_SECONDS, Wakeups
-from relay.store.wakeups import WakeupSender
+from relay.gateway.append.wakeups import SPACING_SECONDS, Wakeups
+from relay.store.queue.wakeups import WakeupSender
 from tests.support.world import real_ambient
 
 

@@ -17,21 +17,21 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain import ids
-from relay.domain.ambient import Ambient
-from relay.domain.endpoint import EndpointConfig
-from relay.domain.schema import read_name
-from relay.domain.secret import Secret
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.events.schema import read_name
+from relay.domain.runtime import Ambient
 from relay.gateway import Gateway, IngestLimits, Rulebook, create_gateway
-from relay.store.barrier import NAME as BARRIER
-from relay.store.barrier import Barrier
-from relay.store.database import Commits, Database
-from relay.store.endpoints import Endpoints
-from relay.store.journal import Journal
-from relay.store.receipts import Receipts
-from relay.store.schemas import Schemas
-from relay.store.vault import Vault, new_key
-from relay.store.wakeups import WakeupSender
-from relay.web.judging import Judge
+from relay.sandbox.pool import Judge
+from relay.store.db.database import Commits, Database
+from relay.store.encryption.vault import Vault, new_key
+from relay.store.endpoints.config import Endpoints
+from relay.store.history.receipts import Receipts
+from relay.store.journal.append import Journal
+from relay.store.journal.schemas import Schemas
+from relay.store.queue.wakeups import WakeupSender
+from relay.store.replication.barrier import NAME as BARRIER
+from relay.store.replication.barrier import Barrier
 from tests.support.administration import Administration, senders_of
 from tests.support.asgi import Reply, call
 from tests.support.installation import eventually

@@ -8,8 +8,8 @@ import httpx
 import pytest
 from prometheus_client.openmetrics.parser import text_string_to_metric_families
 
-from relay.domain.telemetry import Process
-from relay.metrics.names import exported_by
+from relay.domain.telemetry.events import Process
+from relay.observability.metrics.definitions import exported_by
 from tests.ops.conftest import Watched
 from tests.support.installation import TRUSTING_NOBODY
 from tests.support.programs import Programs

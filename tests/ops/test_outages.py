@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 
-from relay.embedded import EmbeddedServer
+from relay.tools.embedded import EmbeddedServer
 from tests.support.installation import Installation
 from tests.support.producer import Producer, numbered
 from tests.support.programs import Programs

@@ -8,14 +8,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.secret import Secret
-from relay.settings import Bind, Row, kinds, rows
+from relay.domain.auth.secret import Secret
+from relay.settings import Bind, Row, parsers, rows
 
-DECIMAL = kinds.decimal(0, 100)
-WHOLE = kinds.whole(1, 100)
+DECIMAL = parsers.decimal(0, 100)
+WHOLE = parsers.whole(1, 100)
 
 
-def is_refused(kind: kinds.Kind[Any], text: str) -> bool:
+def is_refused(kind: parsers.Kind[Any], text: str) -> bool:
     """Whether the kind does not take the text."""
     try:
         kind.parse(text)
@@ -36,7 +36,7 @@ def is_refused(kind: kinds.Kind[Any], text: str) -> bool:
     ],
 )
 def test_an_address_to_listen_on_is_a_host_and_a_port(text: str, host: str, port: int) -> None:
-    assert kinds.BIND.parse(text) == Bind(host, port)
+    assert parsers.BIND.parse(text) == Bind(host, port)
 
 
 @pytest.mark.parametrize(
@@ -49,32 +49,32 @@ def test_an_address_to_listen_on_is_a_host_and_a_port(text: str, host: str, port
     ],
 )  # fmt: skip
 def test_what_two_readers_could_take_for_different_addresses_is_refused(text: str) -> None:
-    assert is_refused(kinds.BIND, text)
+    assert is_refused(parsers.BIND, text)
 
 
 @pytest.mark.parametrize("text", ["127.0.0.1:1", "127.9.9.9:1", "localhost:1", "LOCALHOST:1", "[::1]:1"])
 def test_only_this_machine_reaches_a_loopback_address(text: str) -> None:
-    assert kinds.BIND.parse(text).is_loopback
+    assert parsers.BIND.parse(text).is_loopback
 
 
 @pytest.mark.parametrize("text", ["0.0.0.0:1", "[::]:1", "10.0.0.1:1", "localhost.example:1"])
 def test_every_other_address_counts_as_open(text: str) -> None:
-    assert not kinds.BIND.parse(text).is_loopback
+    assert not parsers.BIND.parse(text).is_loopback
 
 
 @pytest.mark.parametrize("text", ["true", "1", "yes", "on", "TRUE", "On"])
 def test_a_switch_is_on(text: str) -> None:
-    assert kinds.BOOLEAN.parse(text) is True
+    assert parsers.BOOLEAN.parse(text) is True
 
 
 @pytest.mark.parametrize("text", ["false", "0", "no", "off", "False"])
 def test_a_switch_is_off(text: str) -> None:
-    assert kinds.BOOLEAN.parse(text) is False
+    assert parsers.BOOLEAN.parse(text) is False
 
 
 @pytest.mark.parametrize("text", ["", "2", "y", "enabled", "trueish"])
 def test_a_switch_is_never_guessed(text: str) -> None:
-    assert is_refused(kinds.BOOLEAN, text)
+    assert is_refused(parsers.BOOLEAN, text)
 
 
 @pytest.mark.parametrize("text", ["0", "101", "1.0", "1e1", "+5", "-5", "0x10", "1_0", "٣", " 5", "9" * 400])
@@ -92,17 +92,17 @@ def test_a_decimal_is_plain_and_finite(text: str) -> None:
 @pytest.mark.parametrize("text", ["", ",", "443,", "*,443", "0", "65536", "80-90", "443;80"])
 def test_ports_are_a_list_or_a_star(text: str) -> None:
     if text == "443,":
-        assert kinds.PORTS.parse(text) == frozenset({443})
+        assert parsers.PORTS.parse(text) == frozenset({443})
     else:
-        assert is_refused(kinds.PORTS, text)
+        assert is_refused(parsers.PORTS, text)
 
 
 def test_a_star_stands_for_any_port() -> None:
-    assert kinds.PORTS.parse("*") is None
+    assert parsers.PORTS.parse("*") is None
 
 
 def test_networks_are_read_in_both_families() -> None:
-    assert kinds.NETWORKS.parse("10.1.0.0/16, fd00::/8,192.0.2.7") == (
+    assert parsers.NETWORKS.parse("10.1.0.0/16, fd00::/8,192.0.2.7") == (
         ip_network("10.1.0.0/16"),
         ip_network("fd00::/8"),
         ip_network("192.0.2.7/32"),
@@ -111,12 +111,12 @@ def test_networks_are_read_in_both_families() -> None:
 
 @pytest.mark.parametrize("text", ["10.1.2.3/16", "10.0.0.0/33", "example.com", "10.0.0.0/8 fd00::/8"])
 def test_a_network_with_host_bits_is_a_slip_and_refused(text: str) -> None:
-    assert is_refused(kinds.NETWORKS, text)
+    assert is_refused(parsers.NETWORKS, text)
 
 
 @pytest.mark.parametrize("text", ["http://127.0.0.1:8080", "https://relay.example/base/", "http://[::1]:8080"])
 def test_a_base_address_loses_its_last_slash_only(text: str) -> None:
-    assert kinds.BASE_URL.parse(text) == text.rstrip("/")
+    assert parsers.BASE_URL.parse(text) == text.rstrip("/")
 
 
 @pytest.mark.parametrize(
@@ -127,7 +127,7 @@ def test_a_base_address_loses_its_last_slash_only(text: str) -> None:
     ],
 )  # fmt: skip
 def test_a_base_address_has_nothing_that_a_path_could_not_follow(text: str) -> None:
-    assert is_refused(kinds.BASE_URL, text)
+    assert is_refused(parsers.BASE_URL, text)
 
 
 @pytest.mark.parametrize("text", [
@@ -141,7 +141,7 @@ def test_a_base_address_has_nothing_that_a_path_could_not_follow(text: str) -> N
     ],
 )  # fmt: skip
 def test_a_database_is_named_by_a_url_that_can_be_read(text: str) -> None:
-    assert is_refused(kinds.DATABASE_URL, text)
+    assert is_refused(parsers.DATABASE_URL, text)
 
 
 @pytest.mark.parametrize(
@@ -154,17 +154,17 @@ def test_a_database_is_named_by_a_url_that_can_be_read(text: str) -> None:
     ],
 )  # fmt: skip
 def test_a_database_may_be_named_in_all_the_ways_of_the_driver(text: str) -> None:
-    assert kinds.DATABASE_URL.parse(text).expose() == text
+    assert parsers.DATABASE_URL.parse(text).expose() == text
 
 
 @pytest.mark.parametrize("text", ["short", "A" * 44, "A" * 43 + "==", "A" * 43 + "=" + "A" * 43 + "=", ","])
 def test_a_key_that_fernet_would_not_take_is_refused(text: str) -> None:
-    assert is_refused(kinds.SECRET_KEYS, text)
+    assert is_refused(parsers.SECRET_KEYS, text)
 
 
 def test_keys_keep_their_order_newest_first() -> None:
     newest, older = "B" * 43 + "=", "A" * 43 + "="
-    assert kinds.SECRET_KEYS.parse(f"{newest}, {older}") == (Secret(newest), Secret(older))
+    assert parsers.SECRET_KEYS.parse(f"{newest}, {older}") == (Secret(newest), Secret(older))
 
 
 @pytest.mark.parametrize(
@@ -180,19 +180,19 @@ def test_keys_keep_their_order_newest_first() -> None:
     ],
 )
 def test_a_url_is_shown_without_its_password(url: str, shown: str) -> None:
-    assert kinds.mask(url) == shown
+    assert parsers.mask(url) == shown
 
 
 @given(st.text(min_size=1).map(lambda text: text.replace("&", "")))
 def test_no_password_shows_whatever_it_is_made_of(password: str) -> None:
     marked = f"hunter2{password}hunter2"
-    assert "hunter2" not in kinds.mask(f"redis://user:{marked}@cache/0")
-    assert "hunter2" not in kinds.mask(f"postgresql://user@db/relay?password={marked}&x=y")
+    assert "hunter2" not in parsers.mask(f"redis://user:{marked}@cache/0")
+    assert "hunter2" not in parsers.mask(f"postgresql://user@db/relay?password={marked}&x=y")
 
 
 def test_the_home_of_nobody_is_no_path() -> None:
     with pytest.raises(ValueError):  # noqa: PT011 - its text is nobody's to read: the setting says what is wanted
-        kinds.PATH.parse("~nobody-of-that-name/relay")
+        parsers.PATH.parse("~nobody-of-that-name/relay")
 
 
 @given(st.sampled_from(rows()), st.text())

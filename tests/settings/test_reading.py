@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.backoff import RetryPolicy
-from relay.domain.secret import Secret
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.backoff import RetryPolicy
 from relay.settings import (
     LogFormat,
     Origin,

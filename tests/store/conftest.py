@@ -8,8 +8,8 @@ from itertools import count
 
 import pytest
 
-from relay.store.database import Database
-from relay.store.health import Health
+from relay.store.db.database import Database
+from relay.store.maintenance.health import Health
 from tests.store.world import World, only
 from tests.support.database import Server
 

@@ -12,11 +12,11 @@ import time
 
 import uvloop
 
-from relay.domain.delivery import DeliveryMove
-from relay.store.database import Commits, Database
-from relay.store.health import Health
-from relay.store.journal import AppendResult
-from relay.store.queue import FIRST_LANE
+from relay.domain.delivery.lifecycle import DeliveryMove
+from relay.store.db.database import Commits, Database
+from relay.store.journal.append import AppendResult
+from relay.store.maintenance.health import Health
+from relay.store.queue.deliveries import FIRST_LANE
 from tests.store.world import World, attempt, event, named
 
 TENANTS = {"acct_default": 6, "acct_b": 0, "acct_c": 15}

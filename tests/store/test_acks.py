@@ -8,14 +8,14 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.breaker import BreakerState
-from relay.domain.delivery import ClaimedDelivery, DeadReason, DeliveryMove, DeliveryStatus
-from relay.domain.outcome import LaneNotice
-from relay.domain.receipt import ReceiptOutcome
-from relay.store.acks import Ack, Acks, AckWanted, Reconciled
-from relay.store.database import Database
-from relay.store.queue import Recorded
-from relay.store.redrive import Redrive
+from relay.domain.delivery.circuit_breaker import BreakerState
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryMove, DeliveryStatus
+from relay.domain.delivery.outcome import LaneNotice
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.store.db.database import Database
+from relay.store.dead_letters.redrive import Redrive
+from relay.store.queue.acks import Ack, Acks, AckWanted, Reconciled
+from relay.store.queue.deliveries import Recorded
 from tests.store.verifying import discard, perform, verified
 from tests.store.world import TENANT, World, attempt, new_id
 

@@ -12,9 +12,9 @@ from urllib.parse import parse_qs, urlsplit, urlunsplit
 import asyncpg
 import pytest
 
-from relay.store.address import connect, each_host
-from relay.store.database import Database
-from relay.store.faults import LoginRefused, StoreUnavailable
+from relay.store.db.address import connect, each_host
+from relay.store.db.database import Database
+from relay.store.db.errors import LoginRefused, StoreUnavailable
 from tests.support.cluster import Cluster
 from tests.support.link import Link
 

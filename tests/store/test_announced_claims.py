@@ -8,11 +8,11 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.endpoint import EndpointConfig
-from relay.domain.outcome import DeferralReason, OutcomeClass
-from relay.store import statements
-from relay.store.database import Database
-from relay.store.queue import FIRST_LANE, UNBOUNDED, Allowance
+from relay.domain.delivery.outcome import DeferralReason, OutcomeClass
+from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.queue.deliveries import FIRST_LANE, UNBOUNDED, Allowance
 from tests.store.world import WIDE, World, lanes_of, new_id
 
 

@@ -8,12 +8,12 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.endpoint import EndpointConfig
-from relay.store import announcing
-from relay.store.announcing import Announcing, Leadership, Look
-from relay.store.database import Database
-from relay.store.faults import StoreUnavailable
-from relay.store.queue import FIRST_LANE
+from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.queue import announcements
+from relay.store.queue.announcements import Announcing, Leadership, Look
+from relay.store.queue.deliveries import FIRST_LANE
 from tests.store.world import WIDE, World
 
 
@@ -29,7 +29,7 @@ async def announcers(database_dsn: str) -> AsyncIterator[list[Announcing]]:
 @pytest.fixture
 async def lead(announcers: list[Announcing], monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Leadership]:
     """A leader that may be silent for as long as a test takes to make its lanes."""
-    monkeypatch.setattr(announcing, "SILENT_SECONDS", 900.0)
+    monkeypatch.setattr(announcements, "SILENT_SECONDS", 900.0)
     async with announcers[0].leading() as leadership:
         assert leadership is not None
         yield leadership
@@ -56,7 +56,7 @@ async def test_a_leader_that_says_nothing_loses_the_lock(
     announcers: list[Announcing], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """As one does whose process stands still."""
-    monkeypatch.setattr(announcing, "SILENT_SECONDS", 0.2)
+    monkeypatch.setattr(announcements, "SILENT_SECONDS", 0.2)
     first, second = announcers
 
     async def lead_in_silence() -> None:
@@ -150,17 +150,17 @@ async def test_a_delivery_that_was_claimed_meanwhile_says_so(world: World, lead:
 
 
 async def test_lanes_by_the_hundred_are_seen_part_by_part(world: World, lead: Leadership) -> None:
-    lanes = await world.add_endpoints(announcing.MOST_OPEN_LANES + 6)
+    lanes = await world.add_endpoints(announcements.MOST_OPEN_LANES + 6)
     await world.owe(1, *lanes)
     first = await look(lead)
     second = await look(lead, first.resume_after)
-    assert (len(first.lanes), len(second.lanes)) == (announcing.MOST_OPEN_LANES, 6)
+    assert (len(first.lanes), len(second.lanes)) == (announcements.MOST_OPEN_LANES, 6)
     assert (first.resume_after, second.resume_after) == (first.lanes[-1].endpoint_id, FIRST_LANE)
 
 
 async def test_lanes_in_doubt_do_not_count_among_the_open_ones_of_a_look(world: World, lead: Leadership) -> None:
     """However many hang, a round of looks is as few as for closed ones."""
-    lanes = await world.add_endpoints(announcing.MOST_OPEN_LANES + 6)
+    lanes = await world.add_endpoints(announcements.MOST_OPEN_LANES + 6)
     await world.owe(1, *lanes)
     await world.sql("update endpoint_state set answered_at = null where endpoint_id <> $1", lanes[-1])
     seen_now = await look(lead)

@@ -11,11 +11,11 @@ from uuid import UUID
 import pytest
 
 from relay.domain import ids
-from relay.domain.delivery import DeadReason, DeliveryStatus
-from relay.domain.endpoint import EndpointConfig
-from relay.store.database import Database
-from relay.store.faults import StoreRefused
-from relay.store.journal import AppendResult, Journal, StaleSnapshot, Versions
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreRefused
+from relay.store.journal.append import AppendResult, Journal, StaleSnapshot, Versions
 from tests.store.world import KEY_SECONDS, SOURCE, TENANT, World, event, named, new_id
 
 EVERYTHING_WRITTEN = ("journal", "receipts", "deliveries", "idempotency_keys")

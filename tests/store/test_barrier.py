@@ -8,13 +8,13 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 import asyncpg
 import pytest
 
-from relay.domain.standbys import ServerSays, Standbys
-from relay.domain.telemetry import QuorumLost, QuorumRegained
-from relay.store import barrier as module
-from relay.store.barrier import NAME, Barrier, cross
-from relay.store.database import Commits, Connection, Database
-from relay.store.faults import QuorumNotPromised
-from relay.store.quorum import Horizon, Numbering, Sight
+from relay.domain.quorum import ServerSays, Standbys
+from relay.domain.telemetry.events import QuorumLost, QuorumRegained
+from relay.store.db.database import Commits, Connection, Database
+from relay.store.db.errors import QuorumNotPromised
+from relay.store.replication import barrier as module
+from relay.store.replication.barrier import NAME, Barrier, cross
+from relay.store.replication.quorum import Horizon, Numbering, Sight
 from tests.support.cluster import Cluster
 from tests.support.installation import eventually
 from tests.support.world import Ear, real_ambient

@@ -10,11 +10,11 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery import ClaimedDelivery, DeliveryMove, DeliveryStatus
-from relay.domain.endpoint import EndpointConfig, EndpointState
-from relay.domain.secret import Secret
-from relay.store.database import Commits, Database
-from relay.store.queue import FIRST_LANE, Claim
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeliveryMove, DeliveryStatus
+from relay.domain.endpoints.config import EndpointConfig, EndpointState
+from relay.store.db.database import Commits, Database
+from relay.store.queue.deliveries import FIRST_LANE, Claim
 from tests.store.world import TENANT, World, allowed, attempt, event, lanes_of, new_id
 
 

@@ -10,8 +10,8 @@ from typing import Any
 import asyncpg
 import pytest
 
-from relay.store.faults import StoreBusy
-from relay.store.health import Health
+from relay.store.db.errors import StoreBusy
+from relay.store.maintenance.health import Health
 from tests.store.world import TENANT, World, attempt, event, new_id
 from tests.support.days import DROP_DAYS_TO_COME
 

@@ -10,11 +10,11 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.endpoint import EndpointConfig
-from relay.store import dead_letters as module
-from relay.store.dead_letters import DEAD_NEWEST, DeadLetter, DeadLetters, DeadPlace
-from relay.store.filters import DeadLetterFilter, UnknownConsumer
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db.filters import DeadLetterFilter, UnknownConsumer
+from relay.store.dead_letters import listing as module
+from relay.store.dead_letters.listing import DEAD_NEWEST, DeadLetter, DeadLetters, DeadPlace
 from tests.store.world import TENANT, World, attempt, event, new_id, of_type
 
 OTHER = "acct_other"

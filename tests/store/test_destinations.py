@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 from uuid import UUID
 
-from relay.domain.backoff import DEFAULT, PATIENT
-from relay.domain.endpoint import AckMode, Destination, EndpointConfig, SignatureProfile, Transport
-from relay.domain.secret import Secret
-from relay.store.endpoints import Destinations
-from relay.store.vault import Vault, VaultLocked, new_key
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.backoff import DEFAULT, PATIENT
+from relay.domain.endpoints.config import AckMode, Destination, EndpointConfig, SignatureProfile, Transport
+from relay.store.encryption.vault import Vault, VaultLocked, new_key
+from relay.store.endpoints.config import Destinations
 from tests.store.world import TENANT, World, new_id
 
 CONFIG = EndpointConfig(name="ledger", url="http://127.0.0.1/hook")

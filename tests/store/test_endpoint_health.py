@@ -8,11 +8,11 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.outcome import OutcomeClass
-from relay.store import statements
-from relay.store.endpoint_health import MOST_IN_DETAIL, MOST_IN_LIST, EndpointsHealth
-from relay.store.redrive import Redrives
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.store.db import statements
+from relay.store.dead_letters.redrive import Redrives
+from relay.store.endpoints.health import MOST_IN_DETAIL, MOST_IN_LIST, EndpointsHealth
 from tests.store.test_redrive import redrive_receipt
 from tests.store.world import TENANT, World, attempt
 

@@ -9,9 +9,9 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.endpoint import AckMode, EndpointConfig, EndpointState, SignatureProfile
-from relay.domain.secret import Secret
-from relay.store.faults import NameTaken, StoreRefused
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import AckMode, EndpointConfig, EndpointState, SignatureProfile
+from relay.store.db.errors import NameTaken, StoreRefused
 from tests.store.world import TENANT, World, new_id
 
 OTHER = "acct_other"

@@ -12,10 +12,9 @@ from urllib.parse import quote, urlsplit, urlunsplit
 import asyncpg
 import pytest
 
-from relay.store import database as database_module
-from relay.store import retention as retention_module
-from relay.store.database import Commits, Database
-from relay.store.faults import (
+from relay.store.db import database as database_module
+from relay.store.db.database import Commits, Database
+from relay.store.db.errors import (
     CannotWrite,
     DataRefused,
     HostUnknown,
@@ -28,9 +27,10 @@ from relay.store.faults import (
     StoreUnavailable,
     translated,
 )
-from relay.store.health import Health
-from relay.store.migrate import migrate
-from relay.store.retention import Retention
+from relay.store.db.migrate import migrate
+from relay.store.maintenance import retention as retention_module
+from relay.store.maintenance.health import Health
+from relay.store.maintenance.retention import Retention
 from tests.store.world import World
 from tests.support.database import Server
 from tests.support.link import Link

@@ -19,11 +19,11 @@ import asyncpg
 import pytest
 
 from relay.domain import ids
-from relay.domain.delivery import ClaimedDelivery, DeadReason, DeliveryStatus
-from relay.store.database import _SESSION, Database
-from relay.store.dead_letters import DeadLetters
-from relay.store.filters import DeadLetterFilter, ReceiptFilter
-from relay.store.history import NEWEST, History
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryStatus
+from relay.store.db.database import _SESSION, Database
+from relay.store.db.filters import DeadLetterFilter, ReceiptFilter
+from relay.store.dead_letters.listing import DeadLetters
+from relay.store.history.listing import NEWEST, History
 from tests.store import bulk
 from tests.store.world import TENANT, World, attempt, event, named, new_id, only
 from tests.support import past

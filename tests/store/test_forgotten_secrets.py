@@ -7,12 +7,12 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery import DeliveryMove
-from relay.domain.endpoint import Destination
-from relay.domain.secret import Secret
-from relay.store.database import Database
-from relay.store.reencryption import Reencryption, Sealed
-from relay.store.retention import Retention
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.lifecycle import DeliveryMove
+from relay.domain.endpoints.config import Destination
+from relay.store.db.database import Database
+from relay.store.encryption.reencryption import Reencryption, Sealed
+from relay.store.maintenance.retention import Retention
 from tests.store.verifying import verified
 from tests.store.world import TENANT, World, attempt, new_id, only
 from tests.support.administration import Administration

@@ -10,16 +10,16 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.backoff import DEFAULT
-from relay.domain.breaker import Breaker, BreakerPolicy, BreakerState, Observed, observe
-from relay.domain.bucket import Bucket
-from relay.domain.delivery import ClaimedDelivery, DeadReason, DeliveryMove
-from relay.domain.endpoint import EndpointState
-from relay.domain.outcome import DeferralReason, LaneNotice
-from relay.store.database import Database
-from relay.store.endpoints import Destinations
-from relay.store.health import Health
-from relay.store.queue import FIRST_LANE, UNBOUNDED, Allowance, Gates, LaneMove, Queue
+from relay.domain.delivery.backoff import DEFAULT
+from relay.domain.delivery.circuit_breaker import Breaker, BreakerPolicy, BreakerState, Observed, observe
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import DeferralReason, LaneNotice
+from relay.domain.delivery.token_bucket import Bucket
+from relay.domain.endpoints.config import EndpointState
+from relay.store.db.database import Database
+from relay.store.endpoints.config import Destinations
+from relay.store.maintenance.health import Health
+from relay.store.queue.deliveries import FIRST_LANE, UNBOUNDED, Allowance, Gates, LaneMove, Queue
 from tests.store.world import GONE, TENANT, WIDE, World, allowed, attempt, held, lanes_of, new_id
 
 FAILED = LaneNotice(answered=False)

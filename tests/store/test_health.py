@@ -9,10 +9,10 @@ from urllib.parse import urlsplit
 import asyncpg
 import pytest
 
-from relay.domain.delivery import DeliveryMove
-from relay.store.database import Database
-from relay.store.faults import StoreUnavailable
-from relay.store.health import DISPATCHER, FORGOTTEN_AFTER_SECONDS, GATEWAY, ConnectionsAllowed, Health
+from relay.domain.delivery.lifecycle import DeliveryMove
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.maintenance.health import DISPATCHER, FORGOTTEN_AFTER_SECONDS, GATEWAY, ConnectionsAllowed, Health
 from tests.store.world import World, attempt, new_id
 from tests.support.database import Server
 

@@ -11,12 +11,12 @@ from uuid import UUID
 import pytest
 
 from relay.domain import ids
-from relay.domain.delivery import DeadReason, DeliveryMove, DeliveryStatus
-from relay.domain.endpoint import EndpointConfig
-from relay.store import filters
-from relay.store.filters import ReceiptFilter, UnknownConsumer
-from relay.store.history import MOST_DELIVERIES, NEWEST, History
-from relay.store.pages import Page, walk
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove, DeliveryStatus
+from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db import filters
+from relay.store.db.filters import ReceiptFilter, UnknownConsumer
+from relay.store.db.paging import Page, walk
+from relay.store.history.listing import MOST_DELIVERIES, NEWEST, History
 from tests.store.world import TENANT, World, attempt, event, new_id, of_event, of_type
 
 OTHER = "acct_other"

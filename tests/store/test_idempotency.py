@@ -10,8 +10,8 @@ from dataclasses import replace
 import asyncpg
 import pytest
 
-from relay.store.database import Database
-from relay.store.journal import Appended, AppendResult, Journal
+from relay.store.db.database import Database
+from relay.store.journal.append import Appended, AppendResult, Journal
 from tests.store.world import KEY_SECONDS, World, event, named, new_id, only
 
 RESULTS = AppendResult

@@ -11,15 +11,11 @@ from functools import partial
 import asyncpg
 import pytest
 
-from relay.domain.credentials import Proof, Scope, digest_of
-from relay.domain.endpoint import EndpointConfig
-from relay.domain.schema import read_name
-from relay.domain.secret import Secret
-from relay.store.credentials import CredentialReader
-from relay.store.database import Connection, Database
-from relay.store.endpoints import Endpoints
-from relay.store.faults import NameTaken, NoSuchTenant
-from relay.store.issuer import (
+from relay.domain.auth.credentials import Proof, Scope, digest_of
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.events.schema import read_name
+from relay.store.auth.credentials import (
     CredentialsChanged,
     KeyRow,
     LastKey,
@@ -29,9 +25,13 @@ from relay.store.issuer import (
     NotProvedByBearer,
     TenantInUse,
 )
-from relay.store.schemas import Schemas
-from relay.store.signed_requests import SignedRequest, SignedRequests
-from relay.store.vault import Vault, new_key
+from relay.store.auth.signed_requests import SignedRequest, SignedRequests
+from relay.store.auth.snapshot import CredentialReader
+from relay.store.db.database import Connection, Database
+from relay.store.db.errors import NameTaken, NoSuchTenant
+from relay.store.encryption.vault import Vault, new_key
+from relay.store.endpoints.config import Endpoints
+from relay.store.journal.schemas import Schemas
 from tests.store.world import new_id
 from tests.support.administration import FAR, TENANT, Administration
 from tests.support.installation import eventually

@@ -7,10 +7,10 @@ from collections.abc import Awaitable, Callable
 
 import pytest
 
-from relay.domain.secret import Secret
-from relay.store.database import Database
-from relay.store.keys import OtherKeys, agree_on_keys, check_keys
-from relay.store.vault import Vault, new_key
+from relay.domain.auth.secret import Secret
+from relay.store.db.database import Database
+from relay.store.encryption.keys import OtherKeys, agree_on_keys, check_keys
+from relay.store.encryption.vault import Vault, new_key
 
 OLD, NEW, OTHER = new_key(), new_key(), new_key()
 

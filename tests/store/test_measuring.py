@@ -10,13 +10,13 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.endpoint import EndpointConfig, EndpointState
-from relay.domain.housekeeping import DayTable, QueueMeasured
-from relay.store import health as health_module
-from relay.store import statements
-from relay.store.health import Health
-from relay.store.queue import FIRST_LANE
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.endpoints.config import EndpointConfig, EndpointState
+from relay.domain.telemetry.maintenance import DayTable, QueueMeasured
+from relay.store.db import statements
+from relay.store.maintenance import health as health_module
+from relay.store.maintenance.health import Health
+from relay.store.queue.deliveries import FIRST_LANE
 from tests.store import bulk
 from tests.store.world import TENANT, World, attempt, event, new_id
 

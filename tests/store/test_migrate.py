@@ -8,16 +8,16 @@ import sys
 import asyncpg
 import pytest
 
-from relay.store.database import Connection, Database
-from relay.store.faults import NotMigrated
-from relay.store.migrate import Migration, check_migrated, migrate, migrations
+from relay.store.db.database import Connection, Database
+from relay.store.db.errors import NotMigrated
+from relay.store.db.migrate import Migration, check_migrated, migrate, migrations
 from scripts.dump_schema import SCHEMA, dump
 from tests.store.world import World
 
 MIGRATE = """
 import asyncio, sys
-from relay.store.database import Database
-from relay.store.migrate import migrate
+from relay.store.db.database import Database
+from relay.store.db.migrate import migrate
 
 async def main():
     database = await Database.connect(sys.argv[1], name="migrating", size=1)

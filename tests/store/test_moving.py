@@ -10,9 +10,9 @@ from itertools import count
 
 import pytest
 
-from relay.domain.endpoint import EndpointConfig
-from relay.store.database import Connection, Database
-from relay.store.journal import Journal, StaleSnapshot
+from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db.database import Connection, Database
+from relay.store.journal.append import Journal, StaleSnapshot
 from tests.docs.tree import ROOT
 from tests.store.world import KEY_SECONDS, World, event, only
 from tests.support.database import TEMPLATE, Server

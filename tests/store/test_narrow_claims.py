@@ -10,9 +10,9 @@ from uuid import UUID
 import asyncpg
 import pytest
 
-from relay.store import statements
-from relay.store.database import _SESSION
-from relay.store.queue import FIRST_LANE, UNBOUNDED, Claim
+from relay.store.db import statements
+from relay.store.db.database import _SESSION
+from relay.store.queue.deliveries import FIRST_LANE, UNBOUNDED, Claim
 from tests.store import bulk
 from tests.store.world import World, attempt, new_id
 

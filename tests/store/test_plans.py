@@ -16,13 +16,13 @@ from typing import Any
 import asyncpg
 import pytest
 
-from relay.domain.delivery import DeliveryMove
-from relay.domain.outcome import LaneNotice
-from relay.store import statements
-from relay.store.database import _SESSION, Connection
-from relay.store.dead_letters import LONG_AGO, DeadLetters
-from relay.store.queue import FIRST_LANE, UNBOUNDED
-from relay.store.statements import Statement
+from relay.domain.delivery.lifecycle import DeliveryMove
+from relay.domain.delivery.outcome import LaneNotice
+from relay.store.db import statements
+from relay.store.db.database import _SESSION, Connection
+from relay.store.db.statements import Statement
+from relay.store.dead_letters.listing import LONG_AGO, DeadLetters
+from relay.store.queue.deliveries import FIRST_LANE, UNBOUNDED
 from tests.store import bulk
 from tests.store.world import World, attempt, event, held, named, new_id, only
 from tests.support.database import TEMPLATE, Server

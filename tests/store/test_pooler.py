@@ -9,9 +9,9 @@ from pathlib import Path
 import asyncpg
 import pytest
 
-from relay.store.database import Database
-from relay.store.faults import CannotWrite, StoreUnavailable
-from relay.store.timelines import noted
+from relay.store.db.database import Database
+from relay.store.db.errors import CannotWrite, StoreUnavailable
+from relay.store.db.timelines import noted
 from tests.support.cluster import Cluster
 from tests.support.installation import eventually
 from tests.support.pgbouncer import PgBouncer, Program

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from datetime import timedelta
 
-from relay.store.journal import Appended, AppendResult
-from relay.store.retention import Retention
+from relay.store.journal.append import Appended, AppendResult
+from relay.store.maintenance.retention import Retention
 from tests.store.world import World, event, named, only
 
 OVER = "update idempotency_keys set expires_at = now() - interval '1 second'"

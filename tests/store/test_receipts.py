@@ -5,8 +5,8 @@ from __future__ import annotations
 import hashlib
 
 from relay.domain import ids
-from relay.domain.delivery import DeadReason, DeliveryMove, DeliveryStatus
-from relay.domain.endpoint import EndpointState
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove, DeliveryStatus
+from relay.domain.endpoints.config import EndpointState
 from tests.store.world import TENANT, World, attempt, event, new_id
 
 OTHER = "acct_other"

@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 from uuid import UUID
 
-from relay.domain.delivery import DeliveryStatus
-from relay.loadtest.floors import delivered
-from relay.store.database import Database
-from relay.store.queue import FIRST_LANE
-from relay.store.receipts import ReceiptView
+from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.store.db.database import Database
+from relay.store.history.receipts import ReceiptView
+from relay.store.queue.deliveries import FIRST_LANE
+from relay.tools.loadtest.scenarios.floors import delivered
 from tests.support.deliveries import new_id
 from tests.support.dispatching import House
 

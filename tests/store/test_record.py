@@ -10,15 +10,15 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.attempt import AttemptRecord
-from relay.domain.delivery import ClaimedDelivery, DeadReason, DeliveryMove, DeliveryStatus
-from relay.domain.endpoint import EndpointState
-from relay.domain.outcome import LaneNotice
-from relay.domain.receipt import ReceiptOutcome
-from relay.domain.sending import ErrorClass, Phases
-from relay.store.database import Database
-from relay.store.faults import StoreRefused
-from relay.store.queue import Recorded
+from relay.domain.delivery.attempt import AttemptRecord
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryMove, DeliveryStatus
+from relay.domain.delivery.outcome import LaneNotice
+from relay.domain.delivery.request import ErrorClass, Phases
+from relay.domain.endpoints.config import EndpointState
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreRefused
+from relay.store.queue.deliveries import Recorded
 from tests.store.world import GONE, TENANT, World, attempt, held, new_id
 
 NOTHING_LOST: frozenset[tuple[UUID, UUID]] = frozenset()

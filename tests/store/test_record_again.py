@@ -7,12 +7,12 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.attempt import AttemptRecord
-from relay.domain.delivery import DeadReason, DeliveryMove, DeliveryStatus
-from relay.domain.receipt import ReceiptOutcome
-from relay.store.database import Database
-from relay.store.faults import StoreUnavailable
-from relay.store.queue import Queue, Recorded
+from relay.domain.delivery.attempt import AttemptRecord
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove, DeliveryStatus
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.queue.deliveries import Queue, Recorded
 from tests.store.world import World, attempt, held
 from tests.support.link import Link
 

@@ -8,18 +8,18 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryMove, DeliveryStatus
-from relay.domain.endpoint import EndpointConfig
-from relay.domain.receipt import ReceiptOutcome
-from relay.domain.telemetry import ReceiptsClosed, ReceiptsRedriven
-from relay.store import dead_letters
-from relay.store import redrive as module
-from relay.store.dead_letters import DeadPlace
-from relay.store.filters import DeadLetterFilter, ReceiptFilter, UnknownConsumer
-from relay.store.history import History
-from relay.store.receipts import DeliveryView, ReceiptView
-from relay.store.redrive import Counted, Effect, NotRedrivable, Performed, Redrive, Redriven, Redrives
-from relay.store.request_keys import KeptAnswer
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove, DeliveryStatus
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import ReceiptsClosed, ReceiptsRedriven
+from relay.store.db.filters import DeadLetterFilter, ReceiptFilter, UnknownConsumer
+from relay.store.dead_letters import listing
+from relay.store.dead_letters import redrive as module
+from relay.store.dead_letters.idempotency import KeptAnswer
+from relay.store.dead_letters.listing import DeadPlace
+from relay.store.dead_letters.redrive import Counted, Effect, NotRedrivable, Performed, Redrive, Redriven, Redrives
+from relay.store.history.listing import History
+from relay.store.history.receipts import DeliveryView, ReceiptView
 from tests.store.verifying import verified
 from tests.store.world import TENANT, World, attempt, event, new_id, of_type
 
@@ -384,7 +384,7 @@ async def test_a_dry_run_counts_what_the_call_would_change_and_changes_nothing(
 async def test_a_call_looks_at_so_many_and_the_next_one_goes_on_there(
     world: World, redrives: Redrives, monkeypatch: pytest.MonkeyPatch, wanted: dict[str, Any]
 ) -> None:
-    monkeypatch.setattr(dead_letters, "PICK_WINDOWS", (2, 3))
+    monkeypatch.setattr(listing, "PICK_WINDOWS", (2, 3))
     await dead(world, await world.add_endpoint(EndpointConfig(name="ledger", url="http://h/")), number=12)
     await world.sql("update receipts set type = 'rare' where id = (select id from receipts order by id desc limit 1)")
     await world.sql(

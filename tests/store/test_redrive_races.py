@@ -12,12 +12,12 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery import ClaimedDelivery, DeadReason, DeliveryMove
-from relay.domain.endpoint import EndpointConfig
-from relay.store.database import Database
-from relay.store.filters import DeadLetterFilter
-from relay.store.redrive import NotRedrivable, Redrive, Redrives
-from relay.store.request_keys import KeptAnswer
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryMove
+from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db.database import Database
+from relay.store.db.filters import DeadLetterFilter
+from relay.store.dead_letters.idempotency import KeptAnswer
+from relay.store.dead_letters.redrive import NotRedrivable, Redrive, Redrives
 from tests.store.world import TENANT, World, attempt, event, only
 
 DONE = KeptAnswer(202, b"{}")

@@ -9,13 +9,13 @@ from uuid import UUID
 
 import pytest
 
-from relay.app.reencryption import Reencrypted, Walk
-from relay.domain.secret import Secret
-from relay.store.database import Database
-from relay.store.faults import KeysRetired
-from relay.store.keys import Lacking, OtherKeys, agree_on_keys, check_keys, marked
-from relay.store.reencryption import FIRST, Reencryption, Sealed, User
-from relay.store.vault import Vault, new_key
+from relay.admin.reencryption import Reencrypted, Walk
+from relay.domain.auth.secret import Secret
+from relay.store.db.database import Database
+from relay.store.db.errors import KeysRetired
+from relay.store.encryption.keys import Lacking, OtherKeys, agree_on_keys, check_keys, marked
+from relay.store.encryption.reencryption import FIRST, Reencryption, Sealed, User
+from relay.store.encryption.vault import Vault, new_key
 from tests.store.world import TENANT, WIDE, World, new_id
 
 OLD, NEW, LOST = new_key(), new_key(), new_key()

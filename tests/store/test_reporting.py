@@ -6,9 +6,9 @@ import asyncio
 
 import pytest
 
-from relay.store import health as health_module
-from relay.store.faults import StoreUnavailable
-from relay.store.health import Health
+from relay.store.db.errors import StoreUnavailable
+from relay.store.maintenance import health as health_module
+from relay.store.maintenance.health import Health
 from tests.store.world import World
 
 

@@ -8,11 +8,11 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.store.filters import DeadLetterFilter
-from relay.store.redrive import Effect, Performed, Redrive, Redrives
-from relay.store.request_keys import KeptAnswer, RequestKey, RequestKeyReused, RequestUnderWay
-from relay.store.retention import Retention
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.store.db.filters import DeadLetterFilter
+from relay.store.dead_letters.idempotency import KeptAnswer, RequestKey, RequestKeyReused, RequestUnderWay
+from relay.store.dead_letters.redrive import Effect, Performed, Redrive, Redrives
+from relay.store.maintenance.retention import Retention
 from tests.store.world import TENANT, World, attempt
 
 OTHER = "acct_other"

@@ -11,15 +11,15 @@ import asyncpg
 import pytest
 
 from relay.domain import ids
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.store.acks import Acks, AckWanted
-from relay.store.faults import StoreBusy
-from relay.store.filters import ReceiptFilter
-from relay.store.health import Health
-from relay.store.history import History
-from relay.store.redrive import Redrive, Redrives
-from relay.store.request_keys import KeptAnswer
-from relay.store.retention import Expired, Pruned, Retention
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.store.db.errors import StoreBusy
+from relay.store.db.filters import ReceiptFilter
+from relay.store.dead_letters.idempotency import KeptAnswer
+from relay.store.dead_letters.redrive import Redrive, Redrives
+from relay.store.history.listing import History
+from relay.store.maintenance.health import Health
+from relay.store.maintenance.retention import Expired, Pruned, Retention
+from relay.store.queue.acks import Acks, AckWanted
 from tests.store.verifying import discard, in_every_state, redrive, verified
 from tests.store.world import TENANT, World, attempt, event, named, only
 from tests.support.days import age, make_day

@@ -8,11 +8,11 @@ from datetime import timedelta
 
 import pytest
 
-from relay.domain.backoff import DEFAULT, RetryPolicy
-from relay.domain.delivery import ClaimedDelivery, DeliveryMove
-from relay.domain.endpoint import AckMode
-from relay.domain.outcome import Retry, judge
-from relay.domain.sending import SendFacts
+from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeliveryMove
+from relay.domain.delivery.outcome import Retry, judge
+from relay.domain.delivery.request import SendFacts
+from relay.domain.endpoints.config import AckMode
 from tests.store.world import World, attempt
 
 HOUR = 3600.0

@@ -7,10 +7,10 @@ from datetime import timedelta
 
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryMove, DeliveryStatus
-from relay.domain.outcome import OutcomeClass
-from relay.domain.sending import ErrorClass, Phases
-from relay.store.faults import StoreRefused
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove, DeliveryStatus
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.delivery.request import ErrorClass, Phases
+from relay.store.db.errors import StoreRefused
 from tests.store.world import TENANT, World, attempt, new_id
 from tests.support.refusing import refuse_records
 

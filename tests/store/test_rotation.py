@@ -10,8 +10,8 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.outcome import DeferralReason
-from relay.store.queue import FIRST_LANE, Claim
+from relay.domain.delivery.outcome import DeferralReason
+from relay.store.queue.deliveries import FIRST_LANE, Claim
 from tests.store import bulk
 from tests.store.world import World, lanes_of
 

@@ -8,10 +8,10 @@ from dataclasses import replace
 
 import pytest
 
-from relay.domain.endpoint import EndpointConfig
-from relay.store import rules
-from relay.store.database import Connection, Database
-from relay.store.rules import Snapshot
+from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db.database import Connection, Database
+from relay.store.journal import routing_rules
+from relay.store.journal.routing_rules import Snapshot
 from tests.store.world import TENANT, World, new_id
 
 OTHER = "acct_other"
@@ -29,13 +29,13 @@ def routed(snapshot: Snapshot, event_type: str = "a", tenant: str = TENANT) -> l
 def whole_readings(monkeypatch: pytest.MonkeyPatch) -> list[Database]:
     """An entry for each time that all rules were read."""
     seen: list[Database] = []
-    read = rules._whole  # what is to be counted is inside
+    read = routing_rules._whole  # what is to be counted is inside
 
     async def counted(database: Database) -> Snapshot:
         seen.append(database)
         return await read(database)
 
-    monkeypatch.setattr(rules, "_whole", counted)
+    monkeypatch.setattr(routing_rules, "_whole", counted)
     return seen
 
 
@@ -140,7 +140,7 @@ async def test_what_changes_while_the_pages_are_read_is_in_the_answer(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Pages of one: once the first two are read, what was on them changes and goes, and something comes."""
-    monkeypatch.setattr(rules, "PAGE", 1)
+    monkeypatch.setattr(routing_rules, "PAGE", 1)
     first, second = [await world.add_endpoint(named(name)) for name in ("first", "second")]
     await world.add_endpoint(named("third"))
 
@@ -149,7 +149,7 @@ async def test_what_changes_while_the_pages_are_read_is_in_the_answer(
         await world.endpoints.remove(TENANT, second)
         await world.add_endpoint(named("new"))
 
-    found = await rules.snapshot(Interrupted(world.database, 4, change))
+    found = await routing_rules.snapshot(Interrupted(world.database, 4, change))
 
     assert routed(found) == ["changed", "new", "third"]
     assert found.versions == await world.versions()

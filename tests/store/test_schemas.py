@@ -6,9 +6,9 @@ import asyncio
 
 import pytest
 
-from relay.domain.schema import SchemaName
-from relay.store.journal import StaleSnapshot
-from relay.store.schemas import EventType, Schemas
+from relay.domain.events.schema import SchemaName
+from relay.store.journal.append import StaleSnapshot
+from relay.store.journal.schemas import EventType, Schemas
 from tests.store.world import SOURCE, TENANT, World, event
 
 FIRST = SchemaName("", 0)

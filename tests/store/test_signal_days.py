@@ -7,14 +7,14 @@ from datetime import UTC, date, datetime, timedelta
 
 import pytest
 
-from relay.domain import signals
-from relay.domain.audit import Author
-from relay.domain.signals import NormalRange
-from relay.store.database import Database
-from relay.store.health import Health
-from relay.store.issuer import Issuer
-from relay.store.signal_days import STRETCH, SignalDays
-from relay.store.signals import Signals
+from relay.domain.auth.audit import Author
+from relay.domain.telemetry import signals
+from relay.domain.telemetry.signals import NormalRange
+from relay.store.auth.credentials import Issuer
+from relay.store.db.database import Database
+from relay.store.history.signal_rollup import STRETCH, SignalDays
+from relay.store.history.signals import Signals
+from relay.store.maintenance.health import Health
 from tests.store.world import TENANT, World, event, new_id
 
 OTHER = "acct_other"

@@ -9,15 +9,15 @@ from dataclasses import replace
 
 import pytest
 
-from relay.domain import signals
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.signals import SignalVerdict
-from relay.store.acks import Acks
-from relay.store.database import Database
-from relay.store.health import Health
-from relay.store.queue import Queue
-from relay.store.redrive import Redrives
-from relay.store.signals import MOST_ACCEPTED, MOST_CONSUMERS, ClosedLanes, Lane, Signals
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.telemetry import signals
+from relay.domain.telemetry.signals import SignalVerdict
+from relay.store.db.database import Database
+from relay.store.dead_letters.redrive import Redrives
+from relay.store.history.signals import MOST_ACCEPTED, MOST_CONSUMERS, ClosedLanes, Lane, Signals
+from relay.store.maintenance.health import Health
+from relay.store.queue.acks import Acks
+from relay.store.queue.deliveries import Queue
 from tests.store.test_redrive import redrive_receipt
 from tests.store.world import TENANT, WIDE, World, attempt, event, new_id
 

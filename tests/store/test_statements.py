@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from relay.store import statements
-from relay.store.statements import Statement
+from relay.store.db import statements
+from relay.store.db.statements import Statement
 from tests.docs.tree import SOURCE, modules
 from tests.store.world import World
 

@@ -11,11 +11,11 @@ from uuid import UUID
 import asyncpg
 import pytest
 
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.store import statements
-from relay.store import tail as tail_module
-from relay.store.journal import Journal
-from relay.store.tail import Followed, Tail
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.store.db import statements
+from relay.store.journal import tail as tail_module
+from relay.store.journal.append import Journal
+from relay.store.journal.tail import Followed, Tail
 from tests.store.world import TENANT, World, attempt, event, of_type, only
 from tests.support.quorum import barrier_of_one
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from relay.domain.secret import Secret
-from relay.store.vault import InvalidKey, Vault, VaultLocked, new_key
+from relay.domain.auth.secret import Secret
+from relay.store.encryption.vault import InvalidKey, Vault, VaultLocked, new_key
 
 SECRET = Secret("whsec_é plain")
 

@@ -8,8 +8,8 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.verification import FaultKind, PartitionAccount, Tally, Verification
-from relay.store.verify import Records, Verifying
+from relay.domain.events.verification import FaultKind, PartitionAccount, Tally, Verification
+from relay.store.journal.verify import Records, Verifying
 from tests.store import bulk
 from tests.store.verifying import (
     EVENTS,

@@ -12,9 +12,9 @@ from uuid import UUID
 import asyncpg
 import pytest
 
-from relay.domain.verification import FaultKind, Verification
-from relay.store.database import Database
-from relay.store.verify import Records, Verifying
+from relay.domain.events.verification import FaultKind, Verification
+from relay.store.db.database import Database
+from relay.store.journal.verify import Records, Verifying
 from tests.store.verifying import DAY_MS, OTHER, OTHER_PARTITION, Fates, in_every_state, kinds, verified, walk
 from tests.store.world import World, event, new_id, only
 from tests.support.database import Server
@@ -360,7 +360,7 @@ async def test_an_expired_receipt_may_leave_dead_letters(world: World) -> None:
 
 
 async def test_every_key_is_looked_at(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("relay.app.verification.KEYS_WINDOW", 2)
+    monkeypatch.setattr("relay.admin.verify.KEYS_WINDOW", 2)
     await in_every_state(world)
     await world.sql("update idempotency_keys set journal_day = '2020-02-02'")
     (fault,) = (await verified(world)).faults
@@ -372,7 +372,7 @@ async def test_positions_are_right_however_small_the_windows_are(
     world: World, monkeypatch: pytest.MonkeyPatch, window: int
 ) -> None:
     """Numbers 2, 4 and 5 of five are gone, and an event of another day bears the 3 as well."""
-    monkeypatch.setattr("relay.app.verification.POSITIONS_WINDOW", window)
+    monkeypatch.setattr("relay.admin.verify.POSITIONS_WINDOW", window)
     await world.add_tenant(OTHER, OTHER_PARTITION)
     await world.append(*(event() for _ in range(5)))
     twin = event(receipt=new_id(unix_ms=(new_id().int >> 80) - DAY_MS), partition=OTHER_PARTITION, tenant=OTHER)

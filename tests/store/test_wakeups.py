@@ -8,9 +8,9 @@ from contextlib import asynccontextmanager, suppress
 
 import pytest
 
-from relay.store import wakeups
-from relay.store.faults import StoreUnavailable
-from relay.store.wakeups import WakeupListener, WakeupSender
+from relay.store.db.errors import StoreUnavailable
+from relay.store.queue import wakeups
+from relay.store.queue.wakeups import WakeupListener, WakeupSender
 from tests.store.world import World
 from tests.support.link import Link
 

@@ -8,16 +8,16 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from uuid import UUID
 
-from relay.app.verification import Pace, Tell, Walk
-from relay.domain.delivery import DeadReason, DeliveryMove
-from relay.domain.endpoint import EndpointConfig
-from relay.domain.verification import FaultKind, Verification
-from relay.store.acks import Acks, AckWanted
-from relay.store.filters import DeadLetterFilter
-from relay.store.journal import Addition, Voided
-from relay.store.redrive import Redrive, Redrives
-from relay.store.request_keys import KeptAnswer
-from relay.store.verify import Verifying
+from relay.admin.verify import Pace, Tell, Walk
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.events.verification import FaultKind, Verification
+from relay.store.db.filters import DeadLetterFilter
+from relay.store.dead_letters.idempotency import KeptAnswer
+from relay.store.dead_letters.redrive import Redrive, Redrives
+from relay.store.journal.append import Addition, Voided
+from relay.store.journal.verify import Verifying
+from relay.store.queue.acks import Acks, AckWanted
 from tests.store.world import TENANT, World, attempt, event, named, new_id, of_type
 
 OTHER = "acct_other"

@@ -17,20 +17,20 @@ from typing import Any
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.attempt import AttemptRecord
-from relay.domain.backoff import DEFAULT
-from relay.domain.delivery import ClaimedDelivery, DeadReason, DeliveryMove
-from relay.domain.endpoint import EndpointConfig
-from relay.domain.envelope import Envelope
-from relay.domain.outcome import LaneNotice, OutcomeClass
-from relay.domain.secret import Secret
-from relay.domain.sending import Phases
-from relay.store.database import Connection, Database
-from relay.store.endpoints import Destinations, Endpoints
-from relay.store.journal import Addition, Appended, IdempotencyKey, Journal, Versions
-from relay.store.queue import FIRST_LANE, UNBOUNDED, Allowance, Claim, Queue, Recorded
-from relay.store.receipts import Receipts
-from relay.store.vault import Vault, new_key
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.attempt import AttemptRecord
+from relay.domain.delivery.backoff import DEFAULT
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryMove
+from relay.domain.delivery.outcome import LaneNotice, OutcomeClass
+from relay.domain.delivery.request import Phases
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.events.envelope import Envelope
+from relay.store.db.database import Connection, Database
+from relay.store.encryption.vault import Vault, new_key
+from relay.store.endpoints.config import Destinations, Endpoints
+from relay.store.history.receipts import Receipts
+from relay.store.journal.append import Addition, Appended, IdempotencyKey, Journal, Versions
+from relay.store.queue.deliveries import FIRST_LANE, UNBOUNDED, Allowance, Claim, Queue, Recorded
 
 TENANT = "acct_default"
 SOURCE = "anonymous"

@@ -13,17 +13,17 @@ from dataclasses import dataclass
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.ambient import Ambient
-from relay.domain.credentials import Proof, Scope, SourceProof
-from relay.domain.signing import SECRET_ENTROPY_BYTES, new_secret
+from relay.domain.auth.credentials import Proof, Scope, SourceProof
+from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
+from relay.domain.runtime import Ambient
 from relay.gateway import Senders
-from relay.store.credentials import CredentialReader
-from relay.store.database import Database
-from relay.store.issuer import Issuer
-from relay.store.signed_requests import SignedRequests
-from relay.store.vault import Vault
-from relay.web.credentials import Register
-from relay.web.proving import Prover
+from relay.store.auth.credentials import Issuer
+from relay.store.auth.signed_requests import SignedRequests
+from relay.store.auth.snapshot import CredentialReader
+from relay.store.db.database import Database
+from relay.store.encryption.vault import Vault
+from relay.web.auth.authenticator import Prover
+from relay.web.auth.caller import Register
 
 TENANT = "acct_default"
 FAR = UUID(int=(1 << 128) - 1)

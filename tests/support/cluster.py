@@ -23,17 +23,17 @@ from urllib.parse import quote, urlsplit, urlunsplit
 
 import pytest
 
-from relay.embedded import EmbeddedServer
-from relay.embedded.account import Runner, account_for, find_runner
-from relay.embedded.cluster import publish, scratch_folder
-from relay.embedded.credentials import OWNER, PORT, SUPERUSER, Credentials, read_credentials
-from relay.embedded.files import place, read_or_none
-from relay.embedded.layout import Layout
-from relay.embedded.postmaster import look_up, wait_until
-from relay.embedded.programs import find_programs
-from relay.embedded.sockets import discard_sockets, prepare_sockets
-from relay.store.database import Database
-from relay.store.migrate import migrate
+from relay.store.db.database import Database
+from relay.store.db.migrate import migrate
+from relay.tools.embedded import EmbeddedServer
+from relay.tools.embedded.account import Runner, account_for, find_runner
+from relay.tools.embedded.credentials import OWNER, PORT, SUPERUSER, Credentials, read_credentials
+from relay.tools.embedded.files import place, read_or_none
+from relay.tools.embedded.layout import Layout
+from relay.tools.embedded.postgres.data_directory import publish, scratch_folder
+from relay.tools.embedded.postgres.postmaster import look_up, wait_until
+from relay.tools.embedded.programs import find_programs
+from relay.tools.embedded.sockets import discard_sockets, prepare_sockets
 from tests.support.installation import NotInTime, children, eventually, kill
 from tests.support.postgres import throwaway_folder
 from tests.support.servers import DATABASE, Servers

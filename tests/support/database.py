@@ -18,8 +18,8 @@ from urllib.parse import urlsplit, urlunsplit
 import asyncpg
 import pytest
 
-from relay.store.database import Database
-from relay.store.migrate import migrate
+from relay.store.db.database import Database
+from relay.store.db.migrate import migrate
 from tests.support.postgres import RELAXED, throwaway_server
 from tests.support.run import is_in_memory
 

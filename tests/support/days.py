@@ -6,7 +6,7 @@ from datetime import date, timedelta
 from uuid import UUID
 
 from relay.domain import ids
-from relay.store.database import Database
+from relay.store.db.database import Database
 
 DROP_DAYS_TO_COME = """
 do $$ declare child regclass; begin

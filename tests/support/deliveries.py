@@ -10,11 +10,11 @@ from typing import Any
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.backoff import DEFAULT
-from relay.domain.delivery import ClaimedDelivery
-from relay.domain.endpoint import AckMode, Destination, SignatureProfile, Transport
-from relay.domain.envelope import JournalPosition
-from relay.domain.secret import Secret
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.backoff import DEFAULT
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, Transport
+from relay.domain.events.envelope import JournalPosition
 
 PAYLOAD = b'{"type":"order.paid","amount":4999}'
 

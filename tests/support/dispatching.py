@@ -18,30 +18,30 @@ import asyncpg
 from relay.broker import Broker
 from relay.dispatcher import ClaimTuning, Directory, Dispatcher, Fleet, Flight, Stores, Tuning
 from relay.domain import ids
-from relay.domain.ambient import Ambient
-from relay.domain.backoff import DEFAULT, RetryPolicy
-from relay.domain.chat import transport_of
-from relay.domain.egress import EgressPolicy
-from relay.domain.endpoint import Destination, EndpointConfig, SignatureProfile
-from relay.domain.envelope import Envelope
-from relay.domain.secret import Secret
-from relay.domain.telemetry import Happening, Listener
-from relay.sender import HttpSender, SendLimits
-from relay.store.acks import Acks
-from relay.store.announcing import Announcing
-from relay.store.database import Commits, Database
-from relay.store.endpoints import Destinations, Endpoints
-from relay.store.health import Health
-from relay.store.journal import Addition, Journal
-from relay.store.queue import DEFAULT_GATES, Gates, Queue
-from relay.store.receipts import DeliveryView, Receipts, ReceiptView
-from relay.store.retention import Retention
-from relay.store.signal_days import SignalDays
-from relay.store.signals import Signals
-from relay.store.vault import Vault, new_key
-from relay.store.wakeups import WakeupListener, WakeupSender
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
+from relay.domain.egress.policy import EgressPolicy
+from relay.domain.endpoints.chat import transport_of
+from relay.domain.endpoints.config import Destination, EndpointConfig, SignatureProfile
+from relay.domain.events.envelope import Envelope
+from relay.domain.runtime import Ambient
+from relay.domain.telemetry.events import Happening, Listener
+from relay.net import HttpSender, SendLimits
+from relay.store.db.database import Commits, Database
+from relay.store.encryption.vault import Vault, new_key
+from relay.store.endpoints.config import Destinations, Endpoints
+from relay.store.history.receipts import DeliveryView, Receipts, ReceiptView
+from relay.store.history.signal_rollup import SignalDays
+from relay.store.history.signals import Signals
+from relay.store.journal.append import Addition, Journal
+from relay.store.maintenance.health import Health
+from relay.store.maintenance.retention import Retention
+from relay.store.queue.acks import Acks
+from relay.store.queue.announcements import Announcing
+from relay.store.queue.deliveries import DEFAULT_GATES, Gates, Queue
+from relay.store.queue.wakeups import WakeupListener, WakeupSender
 from relay.transports.chat import Platforms
-from relay.transports.prepared import Prepared, prepare
+from relay.transports.registry import Prepared, prepare
 from tests.support.deliveries import PAYLOAD, new_id
 from tests.support.world import Ear, real_ambient
 

@@ -2,9 +2,9 @@
 
 from uuid import UUID
 
-from relay.domain.attempt import AttemptFact
-from relay.domain.outcome import Acked, OutcomeClass, Verdict
-from relay.domain.sending import ErrorClass
+from relay.domain.delivery.attempt import AttemptFact
+from relay.domain.delivery.outcome import Acked, OutcomeClass, Verdict
+from relay.domain.delivery.request import ErrorClass
 
 DELIVERY, RECEIPT = UUID(int=0xD), UUID(int=0xE)
 

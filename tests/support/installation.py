@@ -29,7 +29,7 @@ from typing import Any, TypeVar
 import asyncpg
 import httpx
 
-from relay.store.vault import new_key
+from relay.store.encryption.vault import new_key
 
 START_SECONDS = 90.0
 """Far more than a start takes; the machine may be busy with other tests."""

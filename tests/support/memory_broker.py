@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from uuid import UUID
 
 from relay.broker import LONGEST_WAIT_SECONDS, MESSAGE_DELIVERIES, BrokerUnavailable, Message, Standing
-from relay.domain.telemetry import BrokerEmptied, BrokerEntriesDropped, Listener
+from relay.domain.telemetry.events import BrokerEmptied, BrokerEntriesDropped, Listener
 
 
 @dataclass(slots=True)

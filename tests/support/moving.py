@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import subprocess
 
-from relay.embedded.programs import environment, find_programs
+from relay.tools.embedded.programs import environment, find_programs
 from tests.docs.tree import ROOT
 from tests.support.pages import block
 

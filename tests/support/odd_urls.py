@@ -4,8 +4,8 @@ Many are of the kinds that the WHATWG's own tests of urls have, where browsers, 
 hosts from one text.
 """
 
-from relay.domain.refusal import RefusalReason
-from relay.domain.target import MAX_URL_CHARACTERS
+from relay.domain.egress.rejection import RefusalReason
+from relay.domain.egress.url import MAX_URL_CHARACTERS
 
 MALFORMED, TOO_LONG, SCHEME = RefusalReason.MALFORMED, RefusalReason.TOO_LONG, RefusalReason.SCHEME
 USERINFO, FRAGMENT, HOST, PORT = RefusalReason.USERINFO, RefusalReason.FRAGMENT, RefusalReason.HOST, RefusalReason.PORT

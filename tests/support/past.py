@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from datetime import date
 
-from relay.store.database import Connection, Database
+from relay.store.db.database import Connection, Database
 from tests.support.days import make_day
 
 LIMIT_SECONDS = 600.0

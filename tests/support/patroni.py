@@ -27,9 +27,9 @@ from urllib.parse import quote
 import httpx
 import pytest
 
-from relay.embedded.account import Runner, Way, current_account, service_account
-from relay.embedded.postmaster import look_up, read_pid_file, wait_until
-from relay.embedded.programs import find_programs
+from relay.tools.embedded.account import Runner, Way, current_account, service_account
+from relay.tools.embedded.postgres.postmaster import look_up, read_pid_file, wait_until
+from relay.tools.embedded.programs import find_programs
 from tests.support.installation import LOOPBACK, NotInTime, children, eventually, free_port, kill
 from tests.support.postgres import throwaway_folder
 from tests.support.prometheus import read_yaml

@@ -14,10 +14,10 @@ from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from relay.embedded import EmbeddedServer, ServerInUse
-from relay.embedded.layout import Layout
-from relay.embedded.lock import Lock
-from relay.embedded.postmaster import Postmaster
+from relay.tools.embedded import EmbeddedServer, ServerInUse
+from relay.tools.embedded.layout import Layout
+from relay.tools.embedded.lock import Lock
+from relay.tools.embedded.postgres.postmaster import Postmaster
 from tests.support.installation import children, kill
 
 RELAXED = {"fsync": "off", "full_page_writes": "off", "scram_iterations": "1"}

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 
-from relay.metrics.names import TABLE, Kind
+from relay.observability.metrics.definitions import TABLE, Kind
 
 OF_PROMETHEUS = frozenset({"up", "ALERTS"})
 """Series that Prometheus makes itself."""

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from relay.domain.telemetry import Happening
-from relay.store.barrier import Barrier
-from relay.store.database import Database
+from relay.domain.telemetry.events import Happening
+from relay.store.db.database import Database
+from relay.store.replication.barrier import Barrier
 from tests.support.world import real_ambient
 
 

@@ -17,11 +17,11 @@ from typing import Self
 
 import uvloop
 
-from relay.domain.secret import Secret
-from relay.testkit.app import ReceivingApp, create_app
-from relay.testkit.arrivals import Arrival
-from relay.testkit.keyring import Keyring
-from relay.testkit.serving import Tls, listen, serve
+from relay.domain.auth.secret import Secret
+from relay.tools.testkit.app import ReceivingApp, create_app
+from relay.tools.testkit.arrivals import Arrival
+from relay.tools.testkit.keyring import Keyring
+from relay.tools.testkit.server import Tls, listen, serve
 from tests.support.certificates import ServerCertificate, issue
 
 START_SECONDS = 10.0

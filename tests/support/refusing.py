@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from relay.store.database import Database
+from relay.store.db.database import Database
 
 _FUNCTION = """
 create or replace function refuse_record() returns trigger language plpgsql as $$

@@ -24,8 +24,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
-from relay.embedded import ServerInUse
-from relay.embedded.lock import Lock
+from relay.tools.embedded import ServerInUse
+from relay.tools.embedded.lock import Lock
 
 Made = TypeVar("Made")
 

@@ -17,7 +17,7 @@ from pathlib import Path
 
 import pytest
 
-from relay.embedded import EmbeddedServer
+from relay.tools.embedded import EmbeddedServer
 from tests.support.postgres import throwaway_folder
 
 MEGABYTES = 400

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import time
 
-from relay.app.verification import Walk
-from relay.store.database import Database
-from relay.store.verify import Verifying
+from relay.admin.verify import Walk
+from relay.store.db.database import Database
+from relay.store.journal.verify import Verifying
 
 
 async def assert_right(dsn: str) -> None:

@@ -10,8 +10,8 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 from typing import TypeVar
 
-from relay.domain.ambient import Ambient
-from relay.domain.telemetry import Happening
+from relay.domain.runtime import Ambient
+from relay.domain.telemetry.events import Happening
 
 Kind = TypeVar("Kind")
 

@@ -16,7 +16,7 @@ from urllib.parse import urlsplit, urlunsplit
 
 import pytest
 
-from relay.embedded import EmbeddedServer
+from relay.tools.embedded import EmbeddedServer
 from tests.support.cluster import Cluster
 from tests.support.database import Server
 from tests.support.github_payloads import Payload, read_payloads

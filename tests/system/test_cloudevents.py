@@ -13,8 +13,8 @@ from cloudevents.core.bindings import http
 from cloudevents.core.bindings.http import HTTPMessage
 from cloudevents.core.v1.event import CloudEvent
 
-from relay.domain.trace import read_traceparent
-from relay.testkit.arrivals import Arrival
+from relay.domain.delivery.trace_context import read_traceparent
+from relay.tools.testkit.arrivals import Arrival
 from tests.support.gate import Gate
 from tests.support.installation import Installation, Service, add_endpoint, api
 from tests.support.receiver import Receiver

@@ -16,7 +16,7 @@ from pathlib import Path
 import httpx
 import pytest
 
-from relay.embedded import EmbeddedServer
+from relay.tools.embedded import EmbeddedServer
 from tests.support.installation import Installation, Service, add_endpoint, api, children, eventually, kill
 from tests.support.postgres import throwaway_server
 from tests.support.receiver import Receiver

@@ -17,7 +17,7 @@ from itertools import pairwise
 
 import pytest
 
-from relay.testkit.arrivals import Arrival
+from relay.tools.testkit.arrivals import Arrival
 from tests.support.accounting import assert_complete
 from tests.support.database import Server
 from tests.support.installation import (

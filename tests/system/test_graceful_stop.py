@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from relay.app.interruption import SAME_SECONDS
+from relay.process.signals import SAME_SECONDS
 from tests.support.gate import Gate
 from tests.support.installation import Installation, Service, add_endpoint, eventually
 from tests.support.producer import Producer, numbered

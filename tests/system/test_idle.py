@@ -7,8 +7,8 @@ import statistics
 import time
 from collections.abc import Mapping
 
-from relay.store.database import Database
-from relay.store.journal import Journal, Versions
+from relay.store.db.database import Database
+from relay.store.journal.append import Journal, Versions
 from tests.store.world import event
 from tests.support.installation import Installation, add_endpoint, cpu_seconds
 from tests.support.link import Link

@@ -19,7 +19,7 @@ from pathlib import Path
 import pytest
 
 from relay import __version__
-from relay.store.vault import new_key
+from relay.store.encryption.vault import new_key
 from tests.docs.tree import ROOT, SOURCE, project_files
 from tests.support.containers import Stage, dockerfile
 from tests.support.database import Server

@@ -7,8 +7,8 @@ import signal
 from collections import Counter
 from itertools import pairwise
 
-from relay.domain.telemetry import Process
-from relay.metrics.names import Kind, exported_by
+from relay.domain.telemetry.events import Process
+from relay.observability.metrics.definitions import Kind, exported_by
 from tests.support.installation import Installation, Service, add_endpoint, eventually, kill, metrics
 from tests.support.producer import Producer, numbered
 from tests.support.receiver import Receiver

@@ -22,7 +22,7 @@ from tests.system.conftest import ended
 pytestmark = pytest.mark.requires_tool("bash", "curl", "openssl")
 
 NOT_RUN = {
-    "relay loadtest": "measures, and takes its time for it; tests/loadtest does so in small",
+    "relay loadtest": "measures, and takes its time for it; tests/tools/loadtest does so in small",
     "relay keys reencrypt": "wants keys that change meanwhile; tests/system/test_secret_keys.py has them",
 }
 """The examples of commands that are only looked at (tests/docs/test_commands_documented.py), and why."""

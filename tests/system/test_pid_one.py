@@ -16,7 +16,7 @@ from contextlib import asynccontextmanager
 import httpx
 import pytest
 
-from relay.app.crew import KILLED_SECONDS
+from relay.process.worker_pool import KILLED_SECONDS
 from tests.support.installation import (
     LOOPBACK,
     RELAY,

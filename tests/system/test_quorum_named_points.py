@@ -12,7 +12,7 @@ from functools import partial
 
 import pytest
 
-from relay.testkit.arrivals import Arrival
+from relay.tools.testkit.arrivals import Arrival
 from tests.support.accounting import event_of
 from tests.support.cluster import Cluster
 from tests.support.installation import Installation, Service, add_endpoint, eventually

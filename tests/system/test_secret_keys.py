@@ -10,8 +10,8 @@ from collections.abc import Sequence
 import asyncpg
 import httpx
 
-from relay.domain.secret import Secret
-from relay.store.vault import Vault, new_key
+from relay.domain.auth.secret import Secret
+from relay.store.encryption.vault import Vault, new_key
 from tests.support.administration import signed
 from tests.support.installation import RELAY, Installation, Service, add_endpoint, api, eventually, post
 from tests.support.receiver import Receiver

@@ -12,7 +12,7 @@ from typing import Any
 import httpx
 import pytest
 
-from relay.store.vault import new_key
+from relay.store.encryption.vault import new_key
 from tests.support.database import Server
 from tests.support.installation import TRUSTING_NOBODY, UNLIMITED, Installation, Service
 from tests.support.moving import COPIED, TENANT, copy_tenant, leave_tenant

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import signal
 
-from relay.metrics.glossary import FIELDS, events
+from relay.observability.logs.definitions import FIELDS, events
 from tests.support.installation import Installation, add_endpoint, eventually, free_port, kill, post
 from tests.support.receiver import Receiver
 

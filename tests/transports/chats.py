@@ -6,12 +6,12 @@ import json
 from dataclasses import replace
 from typing import Any
 
-from relay.domain.delivery import ClaimedDelivery
-from relay.domain.endpoint import Destination, SignatureProfile, Transport
-from relay.domain.secret import Secret
-from relay.domain.sending import SendFacts
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.request import SendFacts
+from relay.domain.endpoints.config import Destination, SignatureProfile, Transport
 from relay.transports.chat import Platforms
-from relay.transports.prepared import Prepared, prepare
+from relay.transports.registry import Prepared, prepare
 from tests.transports.samples import AT, CLAIMED, DESTINATION, ENTROPY
 
 BOT_SECRET = "AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"

@@ -4,12 +4,12 @@ import hashlib
 from datetime import UTC, datetime
 from uuid import UUID
 
-from relay.domain.backoff import RetryPolicy
-from relay.domain.delivery import ClaimedDelivery
-from relay.domain.endpoint import AckMode, Destination, SignatureProfile, Transport
-from relay.domain.envelope import JournalPosition
-from relay.domain.signing import new_secret
-from relay.domain.trace import TRACE_ENTROPY_BYTES
+from relay.domain.delivery.backoff import RetryPolicy
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
+from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, Transport
+from relay.domain.endpoints.signing import new_secret
+from relay.domain.events.envelope import JournalPosition
 
 AT = 1_764_480_000
 ENTROPY = bytes(range(TRACE_ENTROPY_BYTES))

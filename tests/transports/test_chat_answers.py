@@ -9,10 +9,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.endpoint import Destination
-from relay.domain.outcome import OutcomeClass, rule
-from relay.domain.secret import Secret
-from relay.domain.sending import ErrorClass, Meaning, SendFacts
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.outcome import OutcomeClass, rule
+from relay.domain.delivery.request import ErrorClass, Meaning, SendFacts
+from relay.domain.endpoints.config import Destination
 from tests.transports.chats import BOT, BOT_SECRET, DISCORD, HOOK, TELEGRAM, event, read, ready
 from tests.transports.samples import AT, CLAIMED, ENTROPY
 

@@ -6,12 +6,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.attempt import snippet_text
-from relay.domain.endpoint import Destination, SignatureProfile
-from relay.domain.secret import Secret
-from relay.domain.sending import ErrorClass, SendFacts
-from relay.transports.hiding import LEAST_CUT, Hidden
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.attempt import snippet_text
+from relay.domain.delivery.request import ErrorClass, SendFacts
+from relay.domain.endpoints.config import Destination, SignatureProfile
 from relay.transports.http import build, prepare
+from relay.transports.redaction import LEAST_CUT, Hidden
 from tests.transports.samples import AT, CLAIMED, DESTINATION, ENTROPY
 
 TOKEN, PASSWORD = "t0ken-of-the-url", "p%40ssw0rd-of-the-url"

@@ -9,12 +9,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.delivery import ClaimedDelivery
-from relay.domain.endpoint import Destination, SignatureProfile
-from relay.domain.headers import is_reserved
-from relay.domain.secret import Secret
-from relay.domain.sending import OutboundRequest
-from relay.domain.signing import InvalidSecret
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.headers import is_reserved
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.request import OutboundRequest
+from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.http import build, display_url, prepare
 from tests.transports.samples import AT, BODY, CLAIMED, DESTINATION, ENTROPY
 

@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.endpoint import Destination
-from relay.transports.text import MARK, Unit, fitted, readable, width
+from relay.domain.endpoints.config import Destination
+from relay.transports.chat_text import MARK, Unit, fitted, readable, width
 from tests.transports.chats import DISCORD, TELEGRAM, event, message, shown
 
 ROCKET = "\U0001f680"

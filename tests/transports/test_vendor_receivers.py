@@ -14,9 +14,9 @@ import standardwebhooks
 import stripe
 import svix.webhooks
 
-from relay.domain.endpoint import Destination, SignatureProfile
-from relay.domain.secret import Secret
-from relay.domain.signing import new_secret
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.signing import new_secret
 from relay.transports.http import build, prepare
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY
 

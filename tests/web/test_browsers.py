@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from relay.web.browsers import is_from_elsewhere
+from relay.web.auth.origin import is_from_elsewhere
 
 OWN = b"127.0.0.1:8080"
 BROWSER = {b"accept-language": b"en"}

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 
-from relay.domain.certificate import FINGERPRINT
-from relay.web.certificates import Certificate, Unreadable, read_certificate
+from relay.domain.auth.certificate import FINGERPRINT
+from relay.web.auth.certificates import Certificate, Unreadable, read_certificate
 from tests.support.certificates import ClientAuthority
 
 ROUNDS = 4_000

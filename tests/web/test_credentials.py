@@ -6,9 +6,9 @@ import asyncio
 
 import pytest
 
-from relay.domain.credentials import Credentials
-from relay.store.faults import StoreUnavailable
-from relay.web.credentials import Register
+from relay.domain.auth.credentials import Credentials
+from relay.store.db.errors import StoreUnavailable
+from relay.web.auth.caller import Register
 
 
 class Store:

@@ -8,10 +8,10 @@ from collections.abc import Iterable
 import pytest
 from starlette.types import Message, Receive
 
-from relay.web import exchange
-from relay.web.answers import Answer
-from relay.web.exchange import BodyReader, Disconnected, Heap, Intake, send_answer
+from relay.web import bodies
+from relay.web.bodies import BodyReader, Disconnected, Heap, Intake, send_answer
 from relay.web.problems import ErrorCode, Refused
+from relay.web.responses import Answer
 
 LIMIT = 10
 
@@ -166,7 +166,7 @@ async def test_an_answer_before_the_body_has_ended_goes_out_whole_and_closes_the
 
 
 async def test_a_client_that_goes_on_for_ever_is_cut_off(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(exchange, "DISCARD_SECONDS", 0.01)
+    monkeypatch.setattr(bodies, "DISCARD_SECONDS", 0.01)
     sent = Sent()
     async with asyncio.timeout(10):
         await send_answer(Answer(415, b"application/json", b"{}"), chunked(never), sent)
@@ -182,7 +182,7 @@ async def test_a_flood_after_the_answer_is_cut_off() -> None:
         return {"type": "http.request", "body": b"x" * 1_000_000, "more_body": True}
 
     await send_answer(Answer(415, b"application/json", b"{}"), chunked(flood), Sent())
-    assert asked == exchange.DISCARD_BYTES // 1_000_000 + 1
+    assert asked == bodies.DISCARD_BYTES // 1_000_000 + 1
 
 
 @pytest.mark.parametrize("declared", [b"14 ", b"0014", b"1, 4", b"what"])

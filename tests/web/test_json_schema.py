@@ -7,7 +7,7 @@ from decimal import Decimal
 
 import pytest
 
-from relay.web.json_schema import NoJson, compile_schema, faults_of, read_json
+from relay.sandbox.json_schema import NoJson, compile_schema, faults_of, read_json
 
 
 @pytest.mark.parametrize(

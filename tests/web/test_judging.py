@@ -14,9 +14,9 @@ from typing import Any
 import pytest
 import uvloop
 
-from relay.web import judge as judge_process
-from relay.web import judging
-from relay.web.judging import BeyondBounds, Judge, Weighed
+from relay.sandbox import pool
+from relay.sandbox import worker as judge_process
+from relay.sandbox.pool import BeyondBounds, Judge, Weighed
 from relay.web.problems import ErrorCode, FieldFault, Refused
 from tests.support.installation import eventually
 
@@ -28,8 +28,8 @@ DEEP = b'{"a":' * 60 + b"1" + b"}" * 60
 @pytest.fixture
 async def judge(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Judge]:
     """One that is waited for, so that its processor time ends a question however little of a core it gets."""
-    monkeypatch.setattr(judging, "ANSWERING_SECONDS", 60.0)
-    async with judging.judging() as made:
+    monkeypatch.setattr(pool, "ANSWERING_SECONDS", 60.0)
+    async with pool.judging() as made:
         yield made
 
 
@@ -65,7 +65,7 @@ async def test_a_judge_that_somebody_ended_is_replaced_without_anybody_noticing(
 
 def _ended_between_questions(kill: signal.Signals) -> None:
     async def ask() -> None:
-        async with judging.judging() as judge:
+        async with pool.judging() as judge:
             for _ in range(3):
                 assert await judge.look(TENANT, b"{}", b"1") == []
                 process: Any = judge._first._process
@@ -103,7 +103,7 @@ async def test_what_takes_one_tenant_long_holds_no_other_one_up(judge: Judge) ->
 async def test_a_tenant_that_took_long_is_among_the_others_again_after_so_many_ordinary_questions(
     judge: Judge, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(judging, "WATCHED_QUESTIONS", 2)
+    monkeypatch.setattr(pool, "WATCHED_QUESTIONS", 2)
     assert await judge.look(OTHER, BOMB, b"{}") == []
     with pytest.raises(BeyondBounds):
         await judge.look(OTHER, BOMB, DEEP)
@@ -117,7 +117,7 @@ async def test_a_tenant_that_took_long_is_among_the_others_again_after_so_many_o
 async def test_a_question_that_is_answered_and_takes_long_all_the_same_counts_as_one(
     judge: Judge, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(judging, "LONG_SECONDS", -1.0)  # the timer counts in ticks of some milliseconds
+    monkeypatch.setattr(pool, "LONG_SECONDS", -1.0)  # the timer counts in ticks of some milliseconds
     assert await judge.look(OTHER, b"{}", b"1") == []
     assert judge._second._process is None
     assert await judge.look(OTHER, b"{}", b"1") == []
@@ -140,7 +140,7 @@ async def test_many_ask_at_once_and_each_gets_its_own_answer(judge: Judge) -> No
 
 
 async def test_too_many_who_wait_are_turned_away(judge: Judge, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(judging, "MOST_WAITING", 2)
+    monkeypatch.setattr(pool, "MOST_WAITING", 2)
     results = await asyncio.gather(*(judge.look(TENANT, b"{}", b"1") for _ in range(3)), return_exceptions=True)
     assert [isinstance(each, Refused) for each in results] == [False, False, True]
     assert isinstance(results[2], Refused)
@@ -148,7 +148,7 @@ async def test_too_many_who_wait_are_turned_away(judge: Judge, monkeypatch: pyte
 
 
 async def test_a_turn_that_does_not_come_in_time_is_refused(judge: Judge, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(judging, "WAITING_SECONDS", 0.05)
+    monkeypatch.setattr(pool, "WAITING_SECONDS", 0.05)
     async with judge._first.turn("whoever"):
         with pytest.raises(Refused):
             await judge.look(TENANT, b"{}", b"1")
@@ -158,7 +158,7 @@ async def test_whoever_has_its_turn_is_answered_however_long_the_line_was(
     judge: Judge, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Else each of a long line is begun when its time is nearly over, and none is answered any more."""
-    monkeypatch.setattr(judging, "WAITING_SECONDS", 0.1)  # less than the look takes
+    monkeypatch.setattr(pool, "WAITING_SECONDS", 0.1)  # less than the look takes
     assert await judge.look(TENANT, BOMB, b"{}") == []
     first = pid_of(judge)
     looking = asyncio.create_task(judge.look(TENANT, BOMB, DEEP))
@@ -176,7 +176,7 @@ async def test_a_judge_that_says_nothing_is_given_up_and_replaced(
     assert await judge.look(TENANT, b"{}", b"1") == []
     os.kill(pid_of(judge), signal.SIGSTOP)
     with monkeypatch.context() as briefly:
-        briefly.setattr(judging, "ANSWERING_SECONDS", 0.05)
+        briefly.setattr(pool, "ANSWERING_SECONDS", 0.05)
         with pytest.raises(Refused):
             await judge.look(TENANT, b"{}", b"1")
     assert await judge.look(TENANT, b"{}", b"1") == []

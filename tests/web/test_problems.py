@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from relay.domain.failure import FailureReason
+from relay.domain.events.ingest_failure import FailureReason
 from relay.web.problems import (
     ERRORS,
     MEDIA_TYPE,

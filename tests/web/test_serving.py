@@ -8,9 +8,9 @@ import pytest
 from starlette.responses import PlainTextResponse
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from relay.web.exchange import Disconnected, Intake
+from relay.web.bodies import Disconnected, Intake
+from relay.web.middleware import Guard, by_path
 from relay.web.problems import ErrorCode, refuse
-from relay.web.serving import Guard, by_path
 from tests.support.asgi import call
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from relay.web.turns import Turns
+from relay.sandbox.fair_lock import Turns
 
 
 async def test_tenants_take_turns_however_many_wait_of_one() -> None:

@@ -16,36 +16,32 @@ from fastapi.exceptions import RequestValidationError
 from starlette.exceptions import HTTPException
 from starlette.routing import Match, Route
 
-from relay.api import (
-    acks,
-    audit,
-    dead_letters,
-    documentation,
-    endpoint_health,
-    endpoints,
-    health,
-    keys,
-    page,
-    receipts,
-    redrives,
-    schemas,
-    signals,
-    sources,
-    tenants,
-)
-from relay.api.acking import Acking
-from relay.api.callers import UNAVAILABLE, Callers
-from relay.api.confirmed import Confirmed
+from relay.api import health
+from relay.api.authorization import UNAVAILABLE, Callers
 from relay.api.deps import ApiDeps
 from relay.api.json_route import plain
+from relay.api.openapi import document as documentation
+from relay.api.openapi import page
+from relay.api.quorum import Confirmed
 from relay.api.readiness import Readiness
-from relay.api.signal_looks import Looks
-from relay.api.waiting import Waiting
-from relay.store.faults import NoSuchTenant, StoreUnavailable
-from relay.web.credentials import ELSEWHERE
-from relay.web.exchange import BodyReader
+from relay.api.v1.acks import routes as acks
+from relay.api.v1.acks.batcher import Acking
+from relay.api.v1.audit import routes as audit
+from relay.api.v1.credentials import keys, sources, tenants
+from relay.api.v1.dead_letters import redrives
+from relay.api.v1.dead_letters import routes as dead_letters
+from relay.api.v1.endpoint_health import routes as endpoint_health
+from relay.api.v1.endpoints import routes as endpoints
+from relay.api.v1.receipts import routes as receipts
+from relay.api.v1.receipts.waiting import Waiting
+from relay.api.v1.schemas import routes as schemas
+from relay.api.v1.signals import routes as signals
+from relay.api.v1.signals.cache import Looks
+from relay.store.db.errors import NoSuchTenant, StoreUnavailable
+from relay.web.auth.caller import ELSEWHERE
+from relay.web.bodies import BodyReader
+from relay.web.middleware import Guard
 from relay.web.problems import ErrorCode, FieldFault, Problem, invalid, pointer, refuse
-from relay.web.serving import Guard
 
 ROOMS = (
     endpoints,

@@ -13,31 +13,31 @@ from uuid import UUID
 from fastapi import Depends, Request
 
 from relay.domain import ids
-from relay.domain.ambient import Ambient
-from relay.domain.audit import Author
-from relay.domain.backoff import RetryPolicy
-from relay.domain.egress import EgressPolicy
-from relay.domain.telemetry import Listener
-from relay.store.acks import Acks
-from relay.store.audit import Audit
-from relay.store.barrier import Barrier
-from relay.store.dead_letters import DeadLetters
-from relay.store.endpoint_health import EndpointsHealth
-from relay.store.endpoints import Destinations, Endpoints
-from relay.store.health import Health
-from relay.store.history import History
-from relay.store.issuer import Issuer
-from relay.store.queue import Queue
-from relay.store.receipts import Receipts
-from relay.store.redrive import Redrives
-from relay.store.schemas import Schemas
-from relay.store.signals import Signals
+from relay.domain.auth.audit import Author
+from relay.domain.delivery.backoff import RetryPolicy
+from relay.domain.egress.policy import EgressPolicy
+from relay.domain.runtime import Ambient
+from relay.domain.telemetry.events import Listener
+from relay.sandbox.pool import Judge
+from relay.store.auth.audit import Audit
+from relay.store.auth.credentials import Issuer
+from relay.store.dead_letters.listing import DeadLetters
+from relay.store.dead_letters.redrive import Redrives
+from relay.store.endpoints.config import Destinations, Endpoints
+from relay.store.endpoints.health import EndpointsHealth
+from relay.store.history.listing import History
+from relay.store.history.receipts import Receipts
+from relay.store.history.signals import Signals
+from relay.store.journal.schemas import Schemas
+from relay.store.maintenance.health import Health
+from relay.store.queue.acks import Acks
+from relay.store.queue.deliveries import Queue
+from relay.store.replication.barrier import Barrier
 from relay.transports.chat import Platforms
-from relay.web.answers import Answer
-from relay.web.credentials import Caller
-from relay.web.judging import Judge
-from relay.web.once import Once
-from relay.web.proving import Prover
+from relay.web.auth.authenticator import Prover
+from relay.web.auth.caller import Caller
+from relay.web.auth.replay_guard import Once
+from relay.web.responses import Answer
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,8 +19,8 @@ from pydantic import AfterValidator, BeforeValidator, Field
 from relay.api.deps import ApiDeps
 from relay.api.fields import A_RECEIPT, AN_INSTANT, id_form
 from relay.domain import ids
-from relay.domain.routing import check_pattern
-from relay.store.filters import ReceiptFilter, UnknownConsumer
+from relay.domain.events.routing import check_pattern
+from relay.store.db.filters import ReceiptFilter, UnknownConsumer
 from relay.web.problems import ErrorCode, refuse
 
 LONGEST_CONSUMER = 100

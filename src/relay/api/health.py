@@ -13,8 +13,8 @@ from fastapi import APIRouter, Query, Request, Response
 from pydantic import BaseModel
 
 from relay.api.deps import Deps
-from relay.api.documentation import operation_id
-from relay.api.problem_documentation import problems_at_root
+from relay.api.openapi.document import operation_id
+from relay.api.openapi.problems import problems_at_root
 from relay.api.readiness import OK, Readiness
 from relay.web.problems import ErrorCode
 

@@ -14,10 +14,10 @@ from fastapi import Request, Response
 from fastapi.exceptions import RequestValidationError
 from fastapi.routing import APIRoute
 
-from relay.web.exchange import BodyReader, Intake
+from relay.web.bodies import BodyReader, Intake
 from relay.web.json_bodies import content_type_fault, decode_json
+from relay.web.middleware import Guard
 from relay.web.problems import MOST_FAULTS, ErrorCode, refuse
-from relay.web.serving import Guard
 
 
 class JsonRoute(APIRoute):

@@ -10,11 +10,11 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 
-from relay.domain.ambient import Ambient
-from relay.store.barrier import Barrier
-from relay.store.faults import CannotWrite, StoreUnavailable
-from relay.store.health import DISPATCHER, Health
-from relay.store.queue import FIRST_LANE
+from relay.domain.runtime import Ambient
+from relay.store.db.errors import CannotWrite, StoreUnavailable
+from relay.store.maintenance.health import DISPATCHER, Health
+from relay.store.queue.deliveries import FIRST_LANE
+from relay.store.replication.barrier import Barrier
 
 CHECK_SECONDS = 2.0
 """How long one check may take before that itself is the fault."""

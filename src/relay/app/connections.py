@@ -7,12 +7,12 @@ server that gives less than may be asked of it.
 
 from __future__ import annotations
 
-from relay.app.faults import CannotRun
 from relay.app.installation import Installation, away
+from relay.process.errors import CannotRun
 from relay.settings import Settings
-from relay.store.database import Database
-from relay.store.faults import StoreUnavailable
-from relay.store.health import Health
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.maintenance.health import Health
 
 GATEWAY_OWN = 5
 """Connections of a gateway that need sessions of their own, or must wait for no call to the API; what is left of

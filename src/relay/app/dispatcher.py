@@ -17,44 +17,44 @@ from functools import partial
 from starlette.types import ASGIApp
 
 from relay import __version__, broker
-from relay.app.ambience import ambient
-from relay.app.brokerage import broker_address
 from relay.app.connections import check_connections, of_dispatchers
-from relay.app.egress import platforms_of, policy_of, tell_of_bug
-from relay.app.exposition import dispatcher_http
-from relay.app.faults import CannotRun
 from relay.app.installation import Installation, check_quorum, check_ready, find
-from relay.app.key_notes import tell_of_keys
-from relay.app.listening import address_of
-from relay.app.numbers import numbers_of
-from relay.app.roles import Role
-from relay.app.serving import serve
-from relay.app.tally import Tally
-from relay.app.watching import accounts, emit_to, spans_of
-from relay.app.windows import windows_of
-from relay.app.work import Work
-from relay.app.worker import main
+from relay.app.wiring.broker import broker_address
+from relay.app.wiring.dispatcher_http import dispatcher_http
+from relay.app.wiring.egress import platforms_of, policy_of, tell_of_bug
+from relay.app.wiring.key_warnings import tell_of_keys
+from relay.app.wiring.metrics import numbers_of
+from relay.app.wiring.retention import windows_of
+from relay.app.wiring.runtime import ambient
+from relay.app.wiring.stats_buffer import Tally
+from relay.app.wiring.telemetry import accounts, emit_to, spans_of
 from relay.dispatcher import ClaimTuning, Directory, Dispatcher, Fleet, Flight, Stores, Tuning
 from relay.dispatcher.dispatcher import Deliver
 from relay.domain import ids
-from relay.domain.ambient import Ambient
-from relay.domain.broadcast import Broadcast
-from relay.domain.telemetry import Process
-from relay.sender import HttpSender, NoAuthorities, SendLimits
+from relay.domain.runtime import Ambient
+from relay.domain.telemetry.broadcast import Broadcast
+from relay.domain.telemetry.events import Process
+from relay.net import HttpSender, NoAuthorities, SendLimits
+from relay.process.context import Work
+from relay.process.errors import CannotRun
+from relay.process.roles import Role
+from relay.process.sockets import address_of
+from relay.process.worker import main
 from relay.settings import Settings
-from relay.settings.reading import LEASE_MARGIN_SECS
-from relay.store.acks import Acks
-from relay.store.announcing import Announcing
-from relay.store.database import Commits, Database
-from relay.store.endpoints import Destinations
-from relay.store.health import Health, Promises
-from relay.store.queue import Gates, Queue
-from relay.store.quorum import examine
-from relay.store.retention import Retention
-from relay.store.signal_days import SignalDays
-from relay.store.signals import Signals
-from relay.store.wakeups import WakeupListener
-from relay.transports.prepared import prepare
+from relay.settings.loader import LEASE_MARGIN_SECS
+from relay.store.db.database import Commits, Database
+from relay.store.endpoints.config import Destinations
+from relay.store.history.signal_rollup import SignalDays
+from relay.store.history.signals import Signals
+from relay.store.maintenance.health import Health, Promises
+from relay.store.maintenance.retention import Retention
+from relay.store.queue.acks import Acks
+from relay.store.queue.announcements import Announcing
+from relay.store.queue.deliveries import Gates, Queue
+from relay.store.queue.wakeups import WakeupListener
+from relay.store.replication.quorum import examine
+from relay.transports.registry import prepare
+from relay.web.server.server import serve
 
 NAME = "relay dispatcher"
 

@@ -19,10 +19,7 @@ from starlette.types import ASGIApp
 
 from relay import __version__
 from relay.api import ApiDeps, EndpointLimits, create_api
-from relay.app.ambience import ambient
-from relay.app.clocks import comparing
 from relay.app.connections import GATEWAY_OWN, check_connections, of_gateways
-from relay.app.egress import platforms_of, policy_of
 from relay.app.installation import (
     Installation,
     away,
@@ -33,54 +30,57 @@ from relay.app.installation import (
     find,
     unused_standbys,
 )
-from relay.app.key_notes import tell_of_keys
-from relay.app.listening import address_of
-from relay.app.numbers import numbers_of
-from relay.app.peers import Peers
-from relay.app.roles import LAST_APPENDS_SECONDS, Role
-from relay.app.serving import serve
-from relay.app.tally import Tally
-from relay.app.tls import tls_of
-from relay.app.watching import accounts, emit_to, spans_of
-from relay.app.work import Work
-from relay.app.worker import main
+from relay.app.wiring.clock_skew import comparing
+from relay.app.wiring.egress import platforms_of, policy_of
+from relay.app.wiring.key_warnings import tell_of_keys
+from relay.app.wiring.metrics import numbers_of
+from relay.app.wiring.runtime import ambient
+from relay.app.wiring.stats_buffer import Tally
+from relay.app.wiring.telemetry import accounts, emit_to, spans_of
 from relay.console import ConsoleDeps, create_console
-from relay.domain.ambient import Ambient
-from relay.domain.telemetry import Listener, Process, ProcessDraining, ProcessStarted, ProcessStopped
+from relay.domain.runtime import Ambient
+from relay.domain.telemetry.events import Listener, Process, ProcessDraining, ProcessStarted, ProcessStopped
 from relay.gateway import APPEND_SECONDS, Gateway, IngestLimits, Rulebook, Senders, create_gateway
-from relay.metrics import Metrics
+from relay.observability.metrics import Metrics
+from relay.process.context import Work
+from relay.process.roles import LAST_APPENDS_SECONDS, Role
+from relay.process.sockets import address_of
+from relay.process.worker import main
+from relay.sandbox.pool import Judge, judging
 from relay.settings import Settings
-from relay.settings.reading import LEASE_MARGIN_SECS
-from relay.store.acks import Acks
-from relay.store.audit import Audit
-from relay.store.barrier import NAME as BARRIER
-from relay.store.barrier import Barrier
-from relay.store.credentials import CredentialReader
-from relay.store.database import Commits, Database
-from relay.store.dead_letters import DeadLetters
-from relay.store.endpoint_health import EndpointsHealth
-from relay.store.endpoints import Destinations, Endpoints
-from relay.store.faults import StoreUnavailable
-from relay.store.health import Health, Promises
-from relay.store.history import History
-from relay.store.issuer import Issuer
-from relay.store.journal import Journal
-from relay.store.queue import Queue
-from relay.store.quorum import examine, see
-from relay.store.receipts import Receipts
-from relay.store.redrive import Redrives
-from relay.store.schemas import Schemas
-from relay.store.sessions import Sessions
-from relay.store.signals import GATEWAY_SESSION, Signals
-from relay.store.signed_requests import SignedRequests
-from relay.store.tail import Tail
-from relay.store.vault import Vault
-from relay.store.wakeups import WakeupSender
-from relay.web.credentials import Register
-from relay.web.judging import Judge, judging
-from relay.web.once import Once
-from relay.web.proving import Prover
-from relay.web.serving import beneath, by_path
+from relay.settings.loader import LEASE_MARGIN_SECS
+from relay.store.auth.audit import Audit
+from relay.store.auth.credentials import Issuer
+from relay.store.auth.sessions import Sessions
+from relay.store.auth.signed_requests import SignedRequests
+from relay.store.auth.snapshot import CredentialReader
+from relay.store.db.database import Commits, Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.dead_letters.listing import DeadLetters
+from relay.store.dead_letters.redrive import Redrives
+from relay.store.encryption.vault import Vault
+from relay.store.endpoints.config import Destinations, Endpoints
+from relay.store.endpoints.health import EndpointsHealth
+from relay.store.history.listing import History
+from relay.store.history.receipts import Receipts
+from relay.store.history.signals import GATEWAY_SESSION, Signals
+from relay.store.journal.append import Journal
+from relay.store.journal.schemas import Schemas
+from relay.store.journal.tail import Tail
+from relay.store.maintenance.health import Health, Promises
+from relay.store.queue.acks import Acks
+from relay.store.queue.deliveries import Queue
+from relay.store.queue.wakeups import WakeupSender
+from relay.store.replication.barrier import NAME as BARRIER
+from relay.store.replication.barrier import Barrier
+from relay.store.replication.quorum import examine, see
+from relay.web.auth.authenticator import Prover
+from relay.web.auth.caller import Register
+from relay.web.auth.replay_guard import Once
+from relay.web.middleware import beneath, by_path
+from relay.web.server.peers import Peers
+from relay.web.server.server import serve
+from relay.web.server.tls import tls_of
 
 NAME = "relay gateway"
 

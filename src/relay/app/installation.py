@@ -14,13 +14,12 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from relay.app.faults import CannotRun
-from relay.domain.secret import Secret
-from relay.embedded import EmbeddedFault, running_dsn
-from relay.embedded.files import place, settle
+from relay.domain.auth.secret import Secret
+from relay.process.errors import CannotRun
 from relay.settings import Bind, Settings, check_database
-from relay.store.database import Commits, Database
-from relay.store.faults import (
+from relay.store.auth.credentials import Issuer
+from relay.store.db.database import Commits, Database
+from relay.store.db.errors import (
     HostUnknown,
     LoginRefused,
     NoSuchDatabase,
@@ -31,12 +30,13 @@ from relay.store.faults import (
     StoreFull,
     StoreUnavailable,
 )
-from relay.store.health import Health
-from relay.store.issuer import Issuer
-from relay.store.keys import OtherKeys, agree_on_keys
-from relay.store.migrate import check_migrated
-from relay.store.quorum import Sight
-from relay.store.vault import InvalidKey, Vault, new_key
+from relay.store.db.migrate import check_migrated
+from relay.store.encryption.keys import OtherKeys, agree_on_keys
+from relay.store.encryption.vault import InvalidKey, Vault, new_key
+from relay.store.maintenance.health import Health
+from relay.store.replication.quorum import Sight
+from relay.tools.embedded import EmbeddedFault, running_dsn
+from relay.tools.embedded.files import place, settle
 
 KEY_FILE = "secret-keys"
 

@@ -16,13 +16,13 @@ from pathlib import Path
 from typing import TypeVar
 
 from relay.app.connections import of_server
-from relay.app.faults import CannotRun
 from relay.app.installation import KEY_FILE, Installation, away, keys_of_folder, one_line, read_keys
-from relay.domain.secret import Secret
-from relay.embedded import EmbeddedFault, EmbeddedReplicas, running_dsn
+from relay.domain.auth.secret import Secret
+from relay.process.errors import CannotRun
 from relay.settings import Settings
-from relay.store.faults import StoreUnavailable
-from relay.store.keys import is_sealed
+from relay.store.db.errors import StoreUnavailable
+from relay.store.encryption.keys import is_sealed
+from relay.tools.embedded import EmbeddedFault, EmbeddedReplicas, running_dsn
 
 LOOK_SECONDS = 1.0
 """How often the servers are looked at: a question to the kernel; standbys are asked about less often."""

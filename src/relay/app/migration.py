@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from relay.app.faults import CannotRun
 from relay.app.installation import Installation, away
-from relay.store.faults import NotMigrated, StoreRefused, StoreUnavailable
-from relay.store.migrate import MIGRATION_SECONDS, migrate
+from relay.process.errors import CannotRun
+from relay.store.db.errors import NotMigrated, StoreRefused, StoreUnavailable
+from relay.store.db.migrate import MIGRATION_SECONDS, migrate
 
 
 async def migrate_database(installation: Installation, tell: Callable[[str], None]) -> list[str]:

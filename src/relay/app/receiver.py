@@ -10,14 +10,14 @@ import sys
 import time
 from functools import partial
 
-from relay.app.roles import Role
-from relay.app.taught_secrets import read_taught, write_taught
-from relay.app.work import Work
-from relay.app.worker import main
+from relay.app.receiver_secrets import read_taught, write_taught
+from relay.process.context import Work
+from relay.process.roles import Role
+from relay.process.worker import main
 from relay.settings import Settings
-from relay.testkit.app import create_app
-from relay.testkit.keyring import Keyring
-from relay.testkit.serving import serve
+from relay.tools.testkit.app import create_app
+from relay.tools.testkit.keyring import Keyring
+from relay.tools.testkit.server import serve
 
 
 async def run_receiver(work: Work) -> None:

@@ -14,17 +14,17 @@ from dataclasses import replace
 from pathlib import Path
 from tempfile import gettempdir
 
-from relay.app.brokerage import broker_address
-from relay.app.crew import Burial, Crew, Duty, Notice
-from relay.app.faults import CannotRun
 from relay.app.installation import find
-from relay.app.listening import address_of, listen, url_of
-from relay.app.number_folders import number_folder
-from relay.app.roles import Role, bounds
-from relay.app.tls import tls_of
-from relay.domain.telemetry import Process
-from relay.metrics import Slot, bury, prepare
+from relay.app.wiring.broker import broker_address
+from relay.domain.telemetry.events import Process
+from relay.observability.metrics import Slot, bury, prepare
+from relay.process.errors import CannotRun
+from relay.process.metrics_dir import number_folder
+from relay.process.roles import Role, bounds
+from relay.process.sockets import address_of, listen, url_of
+from relay.process.worker_pool import Burial, Crew, Duty, Notice
 from relay.settings import Settings
+from relay.web.server.tls import tls_of
 
 
 def socket_of(role: Role, settings: Settings) -> socket.socket:

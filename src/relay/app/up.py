@@ -14,20 +14,20 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from relay.app.brokerage import broker_address
 from relay.app.connections import check_all_connections
-from relay.app.crew import Crew
-from relay.app.faults import CannotRun
 from relay.app.installation import Installation, away, find
-from relay.app.listening import address_of, url_of
 from relay.app.local_database import Say, local_database
 from relay.app.migration import migrate_database
-from relay.app.roles import Role
+from relay.app.receiver_secrets import FILE
 from relay.app.service import crew_of, scheme_of, sockets_of
-from relay.app.taught_secrets import FILE
+from relay.app.wiring.broker import broker_address
+from relay.process.errors import CannotRun
+from relay.process.roles import Role
+from relay.process.sockets import address_of, url_of
+from relay.process.worker_pool import Crew
 from relay.settings import Settings
-from relay.store.faults import StoreUnavailable
-from relay.store.issuer import Issuer
+from relay.store.auth.credentials import Issuer
+from relay.store.db.errors import StoreUnavailable
 
 
 @dataclass(frozen=True, slots=True)

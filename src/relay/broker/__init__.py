@@ -12,7 +12,14 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 from relay.broker.address import Address, AddressRefused, read_address
-from relay.broker.broker import LONGEST_WAIT_SECONDS, MESSAGE_DELIVERIES, Broker, BrokerUnavailable, Message, Standing
+from relay.broker.interface import (
+    LONGEST_WAIT_SECONDS,
+    MESSAGE_DELIVERIES,
+    Broker,
+    BrokerUnavailable,
+    Message,
+    Standing,
+)
 
 if TYPE_CHECKING:
     from relay.broker.client import ServerFacts

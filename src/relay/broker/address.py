@@ -23,8 +23,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl, unquote, urlsplit
 
-from relay.broker.broker import LONGEST_WAIT_SECONDS
-from relay.domain.authority import authority_of
+from relay.broker.interface import LONGEST_WAIT_SECONDS
+from relay.domain.url_authority import authority_of
 
 STREAM = "relay.deliveries"
 """The key of the stream unless the url has another one: two installations on one server have one each."""

@@ -19,8 +19,8 @@ from redis.exceptions import InvalidResponse
 from redis.utils import str_if_bytes
 
 from relay.broker.address import Address
-from relay.broker.broker import LONGEST_WAIT_SECONDS
-from relay.broker.faults import OLDEST_VERSION, Unusable
+from relay.broker.errors import OLDEST_VERSION, Unusable
+from relay.broker.interface import LONGEST_WAIT_SECONDS
 
 ANSWER_SECONDS = 3.0
 """Within which a server answers what it need not wait for, a new connection included."""

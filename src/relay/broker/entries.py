@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
-from relay.broker.broker import MESSAGE_DELIVERIES, Message
+from relay.broker.interface import MESSAGE_DELIVERIES, Message
 
 FIELD = b"ids"
 _ID_BYTES = 16

@@ -20,12 +20,12 @@ from uuid import UUID
 from redis.exceptions import RedisError, ResponseError
 
 from relay.broker.address import Address
-from relay.broker.broker import LONGEST_WAIT_SECONDS, BrokerUnavailable, Message, Standing
 from relay.broker.client import MOST_CONNECTIONS, Client, ServerFacts, answer_seconds
 from relay.broker.entries import FIELD, Entries, read_all, read_claimed, read_new, written
-from relay.broker.faults import code_of, is_emptied, unavailable
+from relay.broker.errors import code_of, is_emptied, unavailable
+from relay.broker.interface import LONGEST_WAIT_SECONDS, BrokerUnavailable, Message, Standing
 from relay.broker.scripts import AMEND, FINISH, FORGET, STANDING
-from relay.domain.telemetry import BrokerEmptied, BrokerEntriesDropped, Listener
+from relay.domain.telemetry.events import BrokerEmptied, BrokerEntriesDropped, Listener
 
 GROUP = "dispatchers"
 MOST_COUNTED = 1_000

@@ -18,8 +18,8 @@ from typing import NamedTuple
 import click
 from click.shell_completion import CompletionItem
 
-from relay.cli.failures import DONE, FAILED, INTERRUPTED, WRONG_USAGE, CommandFailed
-from relay.cli.streams import Streams, prepared_streams
+from relay.cli.errors import DONE, FAILED, INTERRUPTED, WRONG_USAGE, CommandFailed
+from relay.cli.output.streams import Streams, prepared_streams
 
 
 class _Entry(NamedTuple):
@@ -139,7 +139,7 @@ def _run(arguments: list[str], streams: Streams) -> int:
         return fault.exit_code
     except ImportError as missing:
         # loaded here, as the help needs no room
-        streams.fault(import_module("relay.app.faults").cannot_import(missing))
+        streams.fault(import_module("relay.process.errors").cannot_import(missing))
         return FAILED
     except SystemExit:  # what click makes of a reader of the help who has seen enough
         return DONE

@@ -13,33 +13,26 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Match, Route
 from starlette.types import ASGIApp
 
-from relay.console import (
-    audit,
-    bulk,
-    credentials,
-    dead_letters,
-    endpoint_actions,
-    endpoint_forms,
-    endpoints,
-    events,
-    overview,
-    receipt_actions,
-    receipts,
-    schemas,
-    settings,
-    signing_in,
-    tail,
-    tenants,
-)
 from relay.console.assets import PREFIX as STATIC
 from relay.console.assets import serve_asset
 from relay.console.deps import ConsoleDeps
 from relay.console.feeds import Feeds
-from relay.console.headers import Forbidding
-from relay.console.visits import FORM_BYTES, TROUBLES, Visit, problem_page, visited
-from relay.web.exchange import BodyReader
+from relay.console.pages.dead_letters import bulk
+from relay.console.pages.dead_letters import routes as dead_letters
+from relay.console.pages.endpoints import actions, forms
+from relay.console.pages.endpoints import routes as endpoints
+from relay.console.pages.events import routes as events
+from relay.console.pages.overview import routes as overview
+from relay.console.pages.receipts import actions as receipt_actions
+from relay.console.pages.receipts import routes as receipts
+from relay.console.pages.settings import audit, credentials, durability, schemas, tenants
+from relay.console.pages.sign_in import routes as signing_in
+from relay.console.pages.tail import routes as tail
+from relay.console.requests import FORM_BYTES, TROUBLES, Visit, problem_page, visited
+from relay.console.security_headers import Forbidding
+from relay.web.bodies import BodyReader
+from relay.web.middleware import Guard
 from relay.web.problems import ErrorCode, refuse
-from relay.web.serving import Guard
 
 PREFIX = "/console"
 _ANY = f"{PREFIX}/{{rest:path}}"
@@ -52,9 +45,9 @@ ROOMS = (
     bulk,
     receipts,
     receipt_actions,
-    endpoint_forms,
-    endpoint_actions,
-    settings,
+    forms,
+    actions,
+    durability,
     credentials,
     schemas,
     tenants,

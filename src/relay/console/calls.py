@@ -13,10 +13,10 @@ from typing import Any
 import httpx
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from relay.web.credentials import SPOKEN_FOR, Caller
-from relay.web.exchange import Intake
+from relay.web.auth.caller import SPOKEN_FOR, Caller
+from relay.web.bodies import Intake
+from relay.web.middleware import Guard
 from relay.web.problems import ErrorCode, Problem
-from relay.web.serving import Guard
 
 Json = Any
 """What the API answers, decoded."""

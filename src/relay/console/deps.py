@@ -10,13 +10,13 @@ from dataclasses import dataclass
 
 from starlette.types import ASGIApp
 
-from relay.domain.ambient import Ambient
-from relay.store.health import Health
-from relay.store.quorum import Sight
-from relay.store.sessions import Sessions
-from relay.store.signed_requests import SignedRequests
-from relay.store.tail import Tail
-from relay.web.proving import Prover
+from relay.domain.runtime import Ambient
+from relay.store.auth.sessions import Sessions
+from relay.store.auth.signed_requests import SignedRequests
+from relay.store.journal.tail import Tail
+from relay.store.maintenance.health import Health
+from relay.store.replication.quorum import Sight
+from relay.web.auth.authenticator import Prover
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,8 +19,8 @@ from typing import Any, NamedTuple
 from starlette.responses import StreamingResponse
 
 from relay.console.calls import ApiRefused
-from relay.domain.ambient import Ambient
-from relay.store.faults import StoreUnavailable
+from relay.domain.runtime import Ambient
+from relay.store.db.errors import StoreUnavailable
 from relay.web.problems import ErrorCode, refuse
 
 logger = logging.getLogger(__name__)

@@ -17,9 +17,9 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from relay.console.deps import ConsoleDeps
-from relay.domain.credentials import Scope
-from relay.web.browsers import is_of_own_page, is_own_name
-from relay.web.credentials import ANONYMOUS, FROM_ELSEWHERE, Caller, read_bearer, require
+from relay.domain.auth.credentials import Scope
+from relay.web.auth.caller import ANONYMOUS, FROM_ELSEWHERE, Caller, read_bearer, require
+from relay.web.auth.origin import is_of_own_page, is_own_name
 from relay.web.problems import ErrorCode, Refused, refuse
 
 COOKIE = "relay_console"

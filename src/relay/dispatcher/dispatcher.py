@@ -13,28 +13,28 @@ from typing import Any
 from uuid import UUID
 
 from relay.broker import Broker
-from relay.dispatcher.alarm import Alarm
-from relay.dispatcher.boarding import Boarding
-from relay.dispatcher.claimer import Claimer, ClaimTuning
-from relay.dispatcher.condenser import Condenser
-from relay.dispatcher.consumer import Consumer
-from relay.dispatcher.directory import Directory
-from relay.dispatcher.flights import Flight, Flights
-from relay.dispatcher.heartbeat import Heartbeat
-from relay.dispatcher.launcher import Landing, Launcher
-from relay.dispatcher.maintainer import Maintainer
-from relay.dispatcher.mode import Mode
-from relay.dispatcher.proof import Proofs
-from relay.dispatcher.pruner import Pruner
-from relay.dispatcher.publisher import Publisher, Publishing
-from relay.dispatcher.reaper import Reaper
-from relay.dispatcher.reconciler import Reconciler
-from relay.dispatcher.recorder import Recorder
-from relay.dispatcher.reporter import Reporter
+from relay.dispatcher.broker.consumer import Consumer
+from relay.dispatcher.broker.mode import Mode
+from relay.dispatcher.broker.publisher import Publisher, Publishing
+from relay.dispatcher.maintenance.ack_timeouts import Reconciler
+from relay.dispatcher.maintenance.heartbeat import Heartbeat
+from relay.dispatcher.maintenance.partitions import Maintainer
+from relay.dispatcher.maintenance.pruner import Pruner
+from relay.dispatcher.maintenance.queue_metrics import Reporter
+from relay.dispatcher.maintenance.reaper import Reaper
+from relay.dispatcher.maintenance.stats_rollup import Condenser
+from relay.dispatcher.pipeline.admission import Boarding
+from relay.dispatcher.pipeline.claimer import Claimer, ClaimTuning
+from relay.dispatcher.pipeline.endpoint_cache import Directory
+from relay.dispatcher.pipeline.executor import Landing, Launcher
+from relay.dispatcher.pipeline.in_flight import Flight, Flights
+from relay.dispatcher.pipeline.quorum_check import Proofs
+from relay.dispatcher.pipeline.recorder import Recorder
+from relay.dispatcher.pipeline.wakeup import Alarm
 from relay.dispatcher.supervisor import Body, supervise
-from relay.domain.ambient import Ambient
-from relay.domain.outcome import HandBackReason
-from relay.domain.telemetry import (
+from relay.domain.delivery.outcome import HandBackReason
+from relay.domain.runtime import Ambient
+from relay.domain.telemetry.events import (
     Listener,
     Loop,
     LoopSucceeded,
@@ -43,15 +43,15 @@ from relay.domain.telemetry import (
     ProcessStarted,
     ProcessStopped,
 )
-from relay.sender import HttpSender
-from relay.store.acks import Acks
-from relay.store.announcing import Announcing
-from relay.store.health import DEFAULT_PROMISES, Health, Promises
-from relay.store.queue import Queue
-from relay.store.retention import DEFAULT_WINDOWS, Retention, Windows
-from relay.store.signal_days import SignalDays
-from relay.store.signals import Signals
-from relay.store.wakeups import WakeupListener
+from relay.net import HttpSender
+from relay.store.history.signal_rollup import SignalDays
+from relay.store.history.signals import Signals
+from relay.store.maintenance.health import DEFAULT_PROMISES, Health, Promises
+from relay.store.maintenance.retention import DEFAULT_WINDOWS, Retention, Windows
+from relay.store.queue.acks import Acks
+from relay.store.queue.announcements import Announcing
+from relay.store.queue.deliveries import Queue
+from relay.store.queue.wakeups import WakeupListener
 
 RECORD_GRACE_SECONDS = 5.0
 """How long a stop waits for the last outcomes to be written."""

@@ -11,9 +11,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 
-from relay.domain.ambient import Ambient
-from relay.domain.telemetry import Listener, Loop, LoopCrashed, LoopHeldUp, LoopStarted, LoopStopped
-from relay.store.faults import StoreUnavailable
+from relay.domain.runtime import Ambient
+from relay.domain.telemetry.events import Listener, Loop, LoopCrashed, LoopHeldUp, LoopStarted, LoopStopped
+from relay.store.db.errors import StoreUnavailable
 
 FIRST_RESTART_SECONDS = 0.1
 LONGEST_RESTART_SECONDS = 5.0

@@ -5,8 +5,8 @@ commit. How the journal writes is the store's. Invariant: a 202 leaves only afte
 fan-out, and a refused request has stored nothing.
 """
 
-from relay.gateway.appender import APPEND_SECONDS
+from relay.gateway.append.appender import APPEND_SECONDS
 from relay.gateway.gateway import Gateway, IngestLimits, Rulebook, create_gateway
-from relay.gateway.senders import Senders
+from relay.gateway.routes.senders import Senders
 
 __all__ = ["APPEND_SECONDS", "Gateway", "IngestLimits", "Rulebook", "Senders", "create_gateway"]

@@ -9,24 +9,25 @@ from dataclasses import dataclass
 
 from starlette.types import ASGIApp
 
-from relay.domain.ambient import Ambient
-from relay.domain.telemetry import Listener
-from relay.gateway import batch, ingest
-from relay.gateway.appender import MOST_WAITING, Appender
-from relay.gateway.batch import Batch
-from relay.gateway.ingest import Ingest
-from relay.gateway.routes import Snapshots
-from relay.gateway.schemas import Checks
-from relay.gateway.senders import Senders
-from relay.gateway.trial import Trial
-from relay.gateway.wakeups import Wakeups
-from relay.store.barrier import Barrier
-from relay.store.endpoints import Endpoints
-from relay.store.journal import Journal
-from relay.store.schemas import Schemas
-from relay.store.wakeups import WakeupSender
-from relay.web.credentials import Register
-from relay.web.judging import Judge
+from relay.domain.runtime import Ambient
+from relay.domain.telemetry.events import Listener
+from relay.gateway.append.appender import MOST_WAITING, Appender
+from relay.gateway.append.wakeups import Wakeups
+from relay.gateway.route_cache import Snapshots
+from relay.gateway.routes import batch
+from relay.gateway.routes import single as ingest
+from relay.gateway.routes.batch import Batch
+from relay.gateway.routes.senders import Senders
+from relay.gateway.routes.single import Ingest
+from relay.gateway.test_events import Trial
+from relay.gateway.validation import Checks
+from relay.sandbox.pool import Judge
+from relay.store.endpoints.config import Endpoints
+from relay.store.journal.append import Journal
+from relay.store.journal.schemas import Schemas
+from relay.store.queue.wakeups import WakeupSender
+from relay.store.replication.barrier import Barrier
+from relay.web.auth.caller import Register
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,10 +6,10 @@ and every look at the world: no name is resolved, and no file is opened but one 
 place. Invariant: a `Settings` that exists is whole and consistent.
 """
 
-from relay.settings.describing import Effective, effective, reference
-from relay.settings.kinds import Bind, LogFormat, LogLevel
-from relay.settings.reading import Fault, SettingsError, cautions, check_database, read
-from relay.settings.table import Origin, Row, Settings, rows
+from relay.settings.definitions import Origin, Row, Settings, rows
+from relay.settings.display import Effective, effective, reference
+from relay.settings.loader import Fault, SettingsError, cautions, check_database, read
+from relay.settings.parsers import Bind, LogFormat, LogLevel
 
 __all__ = [
     "Bind",

@@ -12,10 +12,10 @@ from dataclasses import dataclass
 
 import msgspec
 
-from relay.domain.chat import Chat, check_token, read_chat
-from relay.domain.endpoint import Destination
-from relay.domain.refusal import Refusal
-from relay.domain.sending import Meaning, SendFacts
+from relay.domain.delivery.request import Meaning, SendFacts
+from relay.domain.egress.rejection import Refusal
+from relay.domain.endpoints.chat import Chat, check_token, read_chat
+from relay.domain.endpoints.config import Destination
 
 LONGEST_DETAIL = 300
 """Characters of a platform's sentence that are passed on."""

@@ -15,14 +15,14 @@ from datetime import UTC, datetime
 from urllib.parse import unquote
 
 from relay.domain import ids
-from relay.domain.delivery import ClaimedDelivery
-from relay.domain.endpoint import Destination
-from relay.domain.headers import wire_id, wire_value
-from relay.domain.sending import OutboundRequest, SendFacts
-from relay.domain.signing import Signer
-from relay.domain.signing import prepare as prepare_signer
-from relay.domain.trace import next_traceparent, read_traceparent
-from relay.transports.hiding import Hidden
+from relay.domain.delivery.headers import wire_id, wire_value
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.request import OutboundRequest, SendFacts
+from relay.domain.delivery.trace_context import next_traceparent, read_traceparent
+from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.signing import Signer
+from relay.domain.endpoints.signing import prepare as prepare_signer
+from relay.transports.redaction import Hidden
 
 Headers = tuple[tuple[str, str], ...]
 

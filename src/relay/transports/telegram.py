@@ -13,13 +13,13 @@ from dataclasses import dataclass, field
 
 import msgspec
 
-from relay.domain.chat import secret_part
-from relay.domain.delivery import ClaimedDelivery
-from relay.domain.endpoint import Destination
-from relay.domain.sending import Meaning, OutboundRequest, SendFacts
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.request import Meaning, OutboundRequest, SendFacts
+from relay.domain.endpoints.chat import secret_part
+from relay.domain.endpoints.config import Destination
 from relay.transports.chat import Platforms, address_of, body_of, told, wish_of
-from relay.transports.hiding import STARS, Hidden
-from relay.transports.text import Unit, fitted, readable
+from relay.transports.chat_text import Unit, fitted, readable
+from relay.transports.redaction import STARS, Hidden
 
 LONGEST_TEXT = 4096
 """UTF-16 units of a message."""

@@ -14,9 +14,9 @@ from itertools import islice
 
 import msgspec
 
-from relay.domain.failure import FailureReason
-from relay.domain.telemetry import RejectReason
-from relay.web.answers import Answer, Headers
+from relay.domain.events.ingest_failure import FailureReason
+from relay.domain.telemetry.events import RejectReason
+from relay.web.responses import Answer, Headers
 
 MEDIA_TYPE = b"application/problem+json"
 

@@ -6,8 +6,8 @@ import httpx
 import pytest
 from playwright.async_api import ViewportSize
 
-from relay.console.headers import POLICY
 from relay.console.rendering import NAVIGATION
+from relay.console.security_headers import POLICY
 from relay.console.sessions import COOKIE
 from tests.console.browser.conftest import Visitor
 from tests.console.browser.pages import patterns, urls

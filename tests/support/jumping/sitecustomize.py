@@ -20,10 +20,10 @@ def _off() -> float:
 
 time.time = lambda: _time() + _off()
 
-from relay.app import ambience  # noqa: E402 - only now, so that whoever takes the clock takes this one
-from relay.domain.ambient import Ambient  # noqa: E402 - as above
+from relay.app.wiring import runtime  # noqa: E402 - only now, so that whoever takes the clock takes this one
+from relay.domain.runtime import Ambient  # noqa: E402 - as above
 
-_ambient = ambience.ambient
+_ambient = runtime.ambient
 
 
 def _jumping() -> Ambient:
@@ -31,4 +31,4 @@ def _jumping() -> Ambient:
     return replace(real, now=lambda: real.now() + timedelta(seconds=_off()))
 
 
-ambience.ambient = _jumping
+runtime.ambient = _jumping

@@ -7,6 +7,6 @@ The file that `TRUSTED_AUTHORITY` names is a certificate, as an administrator wo
 import os
 from pathlib import Path
 
-from relay.sender import authorities
+from relay.net import ca_bundle
 
-authorities.SYSTEM_BUNDLES = (Path(os.environ["TRUSTED_AUTHORITY"]),)  # type: ignore[assignment] # one instead of all
+ca_bundle.SYSTEM_BUNDLES = (Path(os.environ["TRUSTED_AUTHORITY"]),)  # type: ignore[assignment] # one instead of all

@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
-from relay.cli.waiting import Commands
-from relay.console.receipt_view import Buttons
-from relay.web.story.arrival import Advice, why
-from relay.web.story.boundaries import Passage, boundaries, missing_first
-from relay.web.story.lanes import what_came
+from relay.cli.output.blocked import Commands
+from relay.console.pages.receipts.view import Buttons
+from relay.web.story.explanation import Advice, why
+from relay.web.story.stages import Passage, boundaries, missing_first
+from relay.web.story.timeline import what_came
 from tests.support.receipts import RECEIPT, RECEIVED, delivery, moment, receipt
 
 NOW = RECEIVED + timedelta(seconds=60)

@@ -7,7 +7,7 @@ from datetime import timedelta
 from itertools import pairwise
 from typing import Any
 
-from relay.web.story.lanes import Line, Mark, Step, steps, waits
+from relay.web.story.timeline import Line, Mark, Step, steps, waits
 from tests.support.receipts import RECEIVED, attempt, delivery, moment, receipt
 
 

@@ -9,13 +9,13 @@ from typing import Any
 
 import click
 
-from relay.cli.client import connect
-from relay.cli.listing import INSTANT, WHEN, length_options, listed
-from relay.cli.options import example, json_option
-from relay.cli.reading import read_settings
-from relay.cli.rendering import show, table
-from relay.cli.streams import Streams
-from relay.domain.audit import AuditAction
+from relay.cli.api.client import connect
+from relay.cli.input.listing import INSTANT, WHEN, length_options, listed
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import show, table
+from relay.domain.auth.audit import AuditAction
 
 PATH = "/v1/audit"
 

@@ -12,14 +12,14 @@ from typing import Any
 import click
 from rich.console import RenderableType
 
-from relay.cli.client import connect
-from relay.cli.endpoints import path_of
-from relay.cli.listing import length_options, listed
-from relay.cli.options import example, json_option
-from relay.cli.reading import read_settings
-from relay.cli.receipts import status
-from relay.cli.rendering import facts, show, table, words
-from relay.cli.streams import Streams
+from relay.cli.api.client import connect
+from relay.cli.input.listing import length_options, listed
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.output.endpoints import path_of
+from relay.cli.output.receipts import status
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import facts, show, table, words
 
 DELIVERY_ID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 STATUSES = ("pending", "in_flight", "delivered", "dead")

@@ -12,16 +12,16 @@ from typing import Any, NamedTuple, TypeVar
 
 import click
 
-from relay.cli.client import Client, connect
-from relay.cli.failures import CommandFailed
-from relay.cli.listing import INSTANT, WHEN, length_options, listed
-from relay.cli.naming import call_once
-from relay.cli.options import example, json_option
-from relay.cli.progress import Progress
-from relay.cli.reading import read_settings
-from relay.cli.rendering import show, table
-from relay.cli.stdin import agrees, has_somebody
-from relay.cli.streams import Streams
+from relay.cli.api.client import Client, connect
+from relay.cli.api.idempotency import call_once
+from relay.cli.errors import CommandFailed
+from relay.cli.input.listing import INSTANT, WHEN, length_options, listed
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.input.stdin import agrees, has_somebody
+from relay.cli.output.progress import Progress
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import show, table
 
 F = TypeVar("F", bound=Callable[..., Any])
 

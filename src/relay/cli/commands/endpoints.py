@@ -11,8 +11,10 @@ from typing import Any
 
 import click
 
-from relay.cli.client import connect
-from relay.cli.endpoint_options import (
+from relay.cli.api.client import connect
+from relay.cli.api.rotation import check_overlap
+from relay.cli.errors import CommandFailed
+from relay.cli.input.endpoint_options import (
     changed_headers,
     in_words_of_options,
     read_body,
@@ -20,15 +22,13 @@ from relay.cli.endpoint_options import (
     secret_option,
     settings_options,
 )
-from relay.cli.endpoints import PATH, path_of, show_endpoint, state
-from relay.cli.failures import CommandFailed
-from relay.cli.options import example, json_option
-from relay.cli.overlap import check_overlap
-from relay.cli.reading import read_settings
-from relay.cli.rendering import facts, show, table
-from relay.cli.stdin import agrees, has_somebody
-from relay.cli.streams import Streams
-from relay.cli.waiting import in_passing, note_of
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.input.stdin import agrees, has_somebody
+from relay.cli.output.blocked import in_passing, note_of
+from relay.cli.output.endpoints import PATH, path_of, show_endpoint, state
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import facts, show, table
 
 named = click.argument("endpoint", metavar="ID|NAME")
 

@@ -11,23 +11,23 @@ from uuid import uuid4
 
 import click
 
-from relay.app.faults import CannotRun
-from relay.app.local_key import create_local_key
-from relay.cli.client import connect
-from relay.cli.commands.reencrypt import reencrypt_secrets
-from relay.cli.failures import WRONG_USAGE, CommandFailed
-from relay.cli.finding import find
-from relay.cli.options import example, json_option
-from relay.cli.pointers import OF_SENDERS, in_words_of
-from relay.cli.reading import read_settings
-from relay.cli.rendering import facts, show, table
-from relay.cli.stdin import agrees, has_somebody
-from relay.cli.streams import Streams
+from relay.admin.local_key import create_local_key
+from relay.cli.api.client import connect
+from relay.cli.api.field_errors import OF_SENDERS, in_words_of
+from relay.cli.api.lookup import find
+from relay.cli.commands.admin.reencrypt import reencrypt_secrets
+from relay.cli.errors import WRONG_USAGE, CommandFailed
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.input.stdin import agrees, has_somebody
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import facts, show, table
 from relay.domain import ids
-from relay.domain.credentials import Scope
-from relay.domain.naming import InvalidName, check_name, check_tenant_id
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.source_names import InvalidName, check_name, check_tenant_id
+from relay.process.errors import CannotRun
 from relay.settings import SettingsError
-from relay.web import instants
+from relay.web import timestamps
 
 PATH = "/v1/keys"
 DEFAULT_TENANT = "acct_default"
@@ -127,7 +127,7 @@ def _create_locally(streams: Streams, name: str, scopes: list[Scope], tenant: st
         "name": key.name,
         "scopes": [scope.value for scope in key.scopes],
         "source": key.source,
-        "created_at": instants.write(key.created_at),
+        "created_at": timestamps.write(key.created_at),
         "secret": secret.expose(),
     }
 

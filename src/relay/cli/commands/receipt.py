@@ -14,19 +14,19 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.client import Client, Refused, connect
-from relay.cli.failures import CommandFailed
-from relay.cli.listing import INSTANT, WHEN, length_options, listed
-from relay.cli.options import Finite, example, json_option, text_option
-from relay.cli.reading import read_settings
-from relay.cli.receipts import is_settled, line, summary
-from relay.cli.rendering import show, words
-from relay.cli.story import Story
-from relay.cli.streams import Streams
-from relay.cli.waiting import MOST_LANES, Commands, find_endpoint, lane_notes
-from relay.web.story.arrival import unrouted, why
-from relay.web.story.boundaries import with_lanes
-from relay.web.story.gates import PAUSED
+from relay.cli.api.client import Client, Refused, connect
+from relay.cli.errors import CommandFailed
+from relay.cli.input.listing import INSTANT, WHEN, length_options, listed
+from relay.cli.input.options import Finite, example, json_option, text_option
+from relay.cli.input.settings import read_settings
+from relay.cli.output.blocked import MOST_LANES, Commands, find_endpoint, lane_notes
+from relay.cli.output.receipts import is_settled, line, summary
+from relay.cli.output.story import Story
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import show, words
+from relay.web.story.explanation import unrouted, why
+from relay.web.story.limits import PAUSED
+from relay.web.story.stages import with_lanes
 
 PATH = "/v1/receipts"
 

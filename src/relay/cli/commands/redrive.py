@@ -11,14 +11,14 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.client import Client, connect
+from relay.cli.api.client import Client, connect
+from relay.cli.api.idempotency import call_once
 from relay.cli.commands.deliveries import DELIVERY_ID
-from relay.cli.naming import call_once
-from relay.cli.options import example, json_option
-from relay.cli.reading import read_settings
-from relay.cli.rendering import show, table
-from relay.cli.streams import Streams
-from relay.cli.waiting import in_passing, lane_notes
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.output.blocked import in_passing, lane_notes
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import show, table
 
 
 @click.command("redrive", epilog=example("relay redrive rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --consumer ledger"))

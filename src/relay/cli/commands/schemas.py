@@ -11,15 +11,15 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.client import Client, connect
-from relay.cli.listing import length_options, listed
-from relay.cli.options import example, json_option
-from relay.cli.reading import read_settings
-from relay.cli.rendering import show, table
-from relay.cli.stdin import read_stdin
-from relay.cli.streams import Streams
-from relay.cli.text import printable
-from relay.cli.waiting import in_passing
+from relay.cli.api.client import Client, connect
+from relay.cli.input.listing import length_options, listed
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.input.stdin import read_stdin
+from relay.cli.output.blocked import in_passing
+from relay.cli.output.escaping import printable
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import show, table
 
 PATH = "/v1/schemas"
 

@@ -12,13 +12,13 @@ from pathlib import Path
 
 import click
 
-from relay.cli.batch import send_batch
-from relay.cli.client import Refused, connect
-from relay.cli.options import example, json_option
-from relay.cli.reading import read_settings
-from relay.cli.stdin import is_fed, read_stdin
-from relay.cli.streams import Streams
-from relay.cli.text import printable
+from relay.cli.api.client import Refused, connect
+from relay.cli.input.batch import send_batch
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.input.stdin import is_fed, read_stdin
+from relay.cli.output.escaping import printable
+from relay.cli.output.streams import Streams
 
 EMPTY = b"{}"
 

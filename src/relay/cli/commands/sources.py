@@ -8,17 +8,17 @@ from __future__ import annotations
 
 import click
 
-from relay.cli.client import connect
-from relay.cli.failures import CommandFailed
-from relay.cli.finding import find, find_whole
-from relay.cli.options import example, json_option
-from relay.cli.overlap import check_overlap
-from relay.cli.pointers import OF_SENDERS, in_words_of
-from relay.cli.reading import read_settings
-from relay.cli.rendering import facts, show, table
-from relay.cli.stdin import agrees, has_somebody
-from relay.cli.streams import Streams
-from relay.domain.credentials import Proof
+from relay.cli.api.client import connect
+from relay.cli.api.field_errors import OF_SENDERS, in_words_of
+from relay.cli.api.lookup import find, find_whole
+from relay.cli.api.rotation import check_overlap
+from relay.cli.errors import CommandFailed
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.input.stdin import agrees, has_somebody
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import facts, show, table
+from relay.domain.auth.credentials import Proof
 
 PATH = "/v1/sources"
 

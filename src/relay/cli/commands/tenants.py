@@ -9,15 +9,15 @@ from typing import Any
 
 import click
 
-from relay.cli.client import Client, connect
-from relay.cli.failures import WRONG_USAGE, CommandFailed
-from relay.cli.options import example, json_option
-from relay.cli.pointers import OF_SENDERS, in_words_of
-from relay.cli.reading import read_settings
-from relay.cli.rendering import facts, show, table
-from relay.cli.stdin import agrees, has_somebody
-from relay.cli.streams import Streams
-from relay.domain.naming import InvalidName, check_tenant_id
+from relay.cli.api.client import Client, connect
+from relay.cli.api.field_errors import OF_SENDERS, in_words_of
+from relay.cli.errors import WRONG_USAGE, CommandFailed
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.input.stdin import agrees, has_somebody
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import facts, show, table
+from relay.domain.auth.source_names import InvalidName, check_tenant_id
 
 PATH = "/v1/tenants"
 

@@ -16,17 +16,17 @@ import click
 from rich.console import Console, Group
 from rich.live import Live
 
-from relay.cli.client import connect
-from relay.cli.failures import DONE, FAILED
-from relay.cli.keyboard import keyboard
-from relay.cli.options import Finite, example, json_option, text_option
-from relay.cli.overview import Overview, Source, overview, shown
-from relay.cli.reading import read_settings
-from relay.cli.rendering import show, words
-from relay.cli.scraping import WHOLE_SECONDS, Away, Scraper, scraper
-from relay.cli.signals import Signals, follow_signals
-from relay.cli.streams import Streams
-from relay.settings import Settings, kinds
+from relay.cli.api.client import connect
+from relay.cli.api.metrics import WHOLE_SECONDS, Away, Scraper, scraper
+from relay.cli.errors import DONE, FAILED
+from relay.cli.input.keyboard import keyboard
+from relay.cli.input.options import Finite, example, json_option, text_option
+from relay.cli.input.settings import read_settings
+from relay.cli.output.overview import Overview, Source, overview, shown
+from relay.cli.output.signals import Signals, follow_signals
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import show, words
+from relay.settings import Settings, parsers
 
 ANY_ADDRESS = ("0.0.0.0", "::")  # noqa: S104 - compared with, not listened on
 
@@ -44,9 +44,9 @@ class _Address(click.ParamType[str]):
     def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> str:
         """The address without the path."""
         try:
-            return kinds.BASE_URL.parse(value).removesuffix("/metrics")
+            return parsers.BASE_URL.parse(value).removesuffix("/metrics")
         except ValueError:
-            self.fail(f"{value!r} is not {kinds.BASE_URL.wants}.", param, ctx)
+            self.fail(f"{value!r} is not {parsers.BASE_URL.wants}.", param, ctx)
 
 
 @click.command(

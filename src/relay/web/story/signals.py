@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from relay.web.story.spans import span
+from relay.web.story.durations import span
 
 Json = Mapping[str, Any]
 

@@ -1,0 +1,97 @@
+"""The three signals on a terminal, each with its verdict, its normal range and its marks.
+
+Owns the call and the table; the words are those of the console. Invariant: where the signals cannot be had that is
+said with its cause, and ends nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from itertools import repeat
+
+from rich.console import RenderableType
+
+from relay.cli.api.client import Client, Refused
+from relay.cli.errors import CommandFailed
+from relay.cli.output.tables import table, words
+from relay.web.story import signals as story
+from relay.web.story.signals import Json
+
+MOST_CONSUMERS = 5
+"""Consumers whose inflow has a line, those that page or warn first: a screen does not scroll."""
+
+_THREE = ("commit_latency", "oldest_open_receipt", "dead_letter_inflow")
+_COLUMNS = ("signal", "verdict", "now", "normal", "warn", "page")
+_STYLES = {"normal": "green", "warn": "bold yellow", "page": "bold red"}
+_INFLOW = "Dead letters, 15 min"
+
+
+@dataclass(frozen=True)
+class Signals:
+    """The three as the API tells them, or why they are missing."""
+
+    told: Json | None = None
+    missing: str | None = None
+
+    def document(self) -> dict[str, object]:
+        """The same for a program."""
+        return {"signals": self.told, "signals_missing": self.missing}
+
+    def shown(self) -> Iterator[RenderableType]:
+        """The same for a person."""
+        if self.told is None:
+            yield words(f"! no signals: {self.missing}", "yellow")
+        else:
+            yield from _table(*(self.told[name] for name in _THREE))
+        yield words("")
+
+
+def follow_signals(api: Client) -> Iterator[Signals]:
+    """How they stand whenever the next is asked for, by one call each, without end.
+
+    A key that was refused is not shown again: it stays the same, and each try would count among the gateway's rejects.
+    """
+    while True:
+        try:
+            yield _read(api.call("GET", "/v1/signals"))
+        except CommandFailed as fault:
+            none = Signals(missing=str(fault))
+            yield from repeat(none) if isinstance(fault, Refused) and fault.status in {401, 403} else [none]
+
+
+def _read(answer: object) -> Signals:
+    if not (isinstance(answer, dict) and all(name in answer for name in _THREE)):
+        return Signals(missing="the answer has none: is RELAY_URL a Relay?")
+    return Signals({name: answer[name] for name in _THREE})
+
+
+def _table(commit: Json, oldest: Json, inflow: Json) -> Iterator[RenderableType]:
+    consumers = sorted(inflow["data"], key=lambda each: (each["verdict"] != "page", each["verdict"] != "warn"))
+    rows = [
+        _row(f"{story.COMMIT} p99", commit["p99_seconds"], commit, story.seconds),
+        _row(story.OLDEST, oldest["seconds"], oldest, story.seconds),
+        _row(_INFLOW, None if consumers else 0, inflow, story.letters),
+    ]
+    for each in consumers[:MOST_CONSUMERS]:
+        marked = {**each, "marks": story.inflow_marks(each, inflow["marks"])}
+        rows.append(_row(f"  {each['consumer'] or story.NO_ROUTE}", each["letters"], marked, story.letters))
+    yield table(_COLUMNS, rows)
+    if more := inflow["more"] + sum(each["letters"] > 0 for each in consumers[MOST_CONSUMERS:]):
+        yield words(f"  and {more} more: relay dlq list")
+
+
+def _row(name: str, value: float | None, signal: Json, unit: Callable[[float], str]) -> tuple[object, ...]:
+    verdict, marks = signal["verdict"], signal["marks"]
+    now, warn, page = (None if each is None else unit(each) for each in (value, marks["warn"], marks["page"]))
+    cells = (now, _normal(signal, unit), warn, page)
+    # thousands are parted as elsewhere on a terminal, which may know nothing but ASCII
+    plain = (cell and cell.replace("\N{NARROW NO-BREAK SPACE}", ",") for cell in cells)
+    return (name, words(story.VERDICTS[verdict], _STYLES.get(verdict, "")), *plain)
+
+
+def _normal(signal: Json, unit: Callable[[float], str]) -> str | None:
+    """None for the inflow as a whole: each consumer has a range of its own."""
+    if "normal" not in signal:
+        return None
+    return story.NOT_KNOWN_YET if signal["normal"] is None else story.normal_range(signal["normal"], unit)

@@ -1,0 +1,128 @@
+"""How endpoints do: their gates, what waits for them, and their last attempts.
+
+Owns the bounds within which that is looked for. What the attempts say is counted by `domain.endpoint_health`.
+Invariant: an answer costs the same however much an endpoint is owed and however much it was sent.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from uuid import UUID
+
+import asyncpg
+
+from relay.domain.delivery.circuit_breaker import BreakerState
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.endpoints.health import RecentAttempt
+from relay.store.db import statements
+from relay.store.db.database import Database
+
+MOST_COUNTED = 1_000
+"""Where the counting of what waits ends."""
+
+WITHIN_SECONDS = 86_400.0
+"""How far back attempts are looked for."""
+
+MOST_IN_DETAIL = 250
+MOST_IN_LIST = 20
+"""How many of the last attempts are surely among those that are found, for one endpoint and for each of a list: so many
+deliveries are looked at of those that arrived, that are under way, and that failed or were sent again."""
+
+_MOST_ATTEMPTS = 1_000
+
+
+@dataclass(frozen=True, slots=True)
+class LaneHealth:
+    """What the gates of an endpoint's lane say at an instant, and how much waits, counted up to `MOST_COUNTED`."""
+
+    endpoint_id: UUID
+    at: datetime
+    tokens: float
+    burst: int
+    rate_per_second: float
+    breaker: BreakerState
+    failures: int
+    trips: int
+    opened_at: datetime | None
+    cooldown_until: datetime | None
+    probe_until: datetime | None
+    held_until: datetime | None
+    held_reason: str | None
+    pending: int
+    in_flight: int
+    dead: int
+
+
+@dataclass(frozen=True, slots=True)
+class EndpointHealth:
+    """An endpoint's lane and its attempts within the last `WITHIN_SECONDS` that were found, the last first."""
+
+    lane: LaneHealth
+    attempts: tuple[RecentAttempt, ...]
+
+
+class EndpointsHealth:
+    """How the endpoints of one database do."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def of(self, tenant: str, endpoint: UUID) -> EndpointHealth | None:
+        """One endpoint of the tenant in detail, None if it is not there."""
+        found = await self._read(tenant, [endpoint], MOST_IN_DETAIL, _MOST_ATTEMPTS, with_deferrals=True)
+        return found[0] if found else None
+
+    async def of_each(self, tenant: str, endpoints: Sequence[UUID]) -> list[EndpointHealth]:
+        """Those of the endpoints that are the tenant's, in their order, without what waited at a gate."""
+        return await self._read(tenant, endpoints, MOST_IN_LIST, MOST_IN_LIST, with_deferrals=False)
+
+    async def _read(
+        self, tenant: str, endpoints: Sequence[UUID], deliveries: int, most: int, *, with_deferrals: bool
+    ) -> list[EndpointHealth]:
+        async with self._database.snapshot() as connection:
+            lanes = await connection.fetch(statements.text("lanes_of"), tenant, endpoints, MOST_COUNTED)
+            rows = await connection.fetch(
+                statements.text("recent_attempts"), tenant, endpoints, deliveries, most, WITHIN_SECONDS, with_deferrals
+            )
+        attempts: dict[UUID, list[RecentAttempt]] = defaultdict(list)
+        for row in rows:
+            attempts[row["endpoint_id"]].append(_attempt(row))
+        found = {row["id"]: EndpointHealth(_lane(row), tuple(attempts[row["id"]])) for row in lanes}
+        return [found[endpoint] for endpoint in endpoints if endpoint in found]
+
+
+def _lane(row: asyncpg.Record) -> LaneHealth:
+    return LaneHealth(
+        endpoint_id=row["id"],
+        at=row["at"],
+        tokens=row["tokens"],
+        burst=row["burst"],
+        rate_per_second=row["rate_per_second"],
+        breaker=BreakerState(row["breaker"]),
+        failures=row["failures"],
+        trips=row["trips"],
+        opened_at=row["opened_at"],
+        cooldown_until=row["cooldown_until"],
+        probe_until=row["probe_until"],
+        held_until=row["held_until"],
+        held_reason=row["held_reason"],
+        pending=row["pending"],
+        in_flight=row["in_flight"],
+        dead=row["dead"],
+    )
+
+
+def _attempt(row: asyncpg.Record) -> RecentAttempt:
+    return RecentAttempt(
+        at=row["at"],
+        outcome_class=OutcomeClass(row["outcome_class"]),
+        reason=row["reason"],
+        status_code=row["status_code"],
+        error_class=row["error_class"],
+        total_ms=row["total_ms"],
+        delivery_id=row["delivery_id"],
+        receipt_id=row["receipt_id"],
+    )
