@@ -111,7 +111,7 @@ async def test_the_codes_of_a_problem_are_those_of_the_table(shared_world: World
 
 
 def test_the_ingest_names_every_code_with_which_it_refuses() -> None:
-    sources = "".join(source.read_text() for source in Path(gateway.__file__).parent.glob("*.py"))
+    sources = "".join(source.read_text() for source in Path(gateway.__file__).parent.rglob("*.py"))
     refused = {str(ErrorCode[name]) for name in re.findall(r"ErrorCode\.([A-Z_]+)", sources)}
     responses = str(operations()["post_event"]["responses"])
     # of another method, and of a test event whose endpoint is gone

@@ -30,11 +30,11 @@ class _Entry(NamedTuple):
 
 
 COMMANDS = {
-    "up": _Entry("up", "Run everything on this machine: database, gateway, dispatcher."),
-    "gateway": _Entry("gateway", "Run the gateway: the HTTP API, accepting events."),
-    "dispatcher": _Entry("dispatcher", "Run the dispatcher: delivering events."),
-    "migrate": _Entry("migrate", "Bring the database to this version's shape."),
-    "testkit": _Entry("testkit", "Run a receiver that behaves well, badly or oddly on demand."),
+    "up": _Entry("server.up", "Run everything on this machine: database, gateway, dispatcher."),
+    "gateway": _Entry("server.gateway", "Run the gateway: the HTTP API, accepting events."),
+    "dispatcher": _Entry("server.dispatcher", "Run the dispatcher: delivering events."),
+    "migrate": _Entry("admin.migrate", "Bring the database to this version's shape."),
+    "testkit": _Entry("server.testkit", "Run a receiver that behaves well, badly or oddly on demand."),
     "send": _Entry("send", "Post an event."),
     "receipt": _Entry("receipt", "Show what became of an event."),
     "top": _Entry("top", "Watch what comes in, goes out, is late or stands still."),
@@ -47,11 +47,11 @@ COMMANDS = {
     "dlq": _Entry("dlq", "List, re-drive and discard dead letters."),
     "schemas": _Entry("schemas", "List, put and show what events of a type must look like."),
     "audit": _Entry("audit", "List who changed what, and who sent again or gave up what."),
-    "verify": _Entry("verify", "Prove that nothing is missing, or name what is."),
-    "doctor": _Entry("doctor", "Look for the usual faults, and say what to do."),
-    "config": _Entry("config", "Show every setting, its value and where that comes from."),
-    "secret-key": _Entry("secret_key", "Print a new key for RELAY_SECRET_KEYS."),
-    "loadtest": _Entry("loadtest", "Measure how fast this machine is."),
+    "verify": _Entry("admin.verify", "Prove that nothing is missing, or name what is."),
+    "doctor": _Entry("admin.doctor", "Look for the usual faults, and say what to do."),
+    "config": _Entry("admin.config", "Show every setting, its value and where that comes from."),
+    "secret-key": _Entry("admin.secret_key", "Print a new key for RELAY_SECRET_KEYS."),
+    "loadtest": _Entry("server.loadtest", "Measure how fast this machine is."),
 }
 
 

@@ -1,6 +1,6 @@
-"""The statements of `sql/*.sql`, each under its name.
+"""Load the named SQL statements from the `.sql` files beside the store's modules.
 
-Owns reading the files. A statement starts at its `-- name:` line; `-- parameters:`, `-- index:` and `-- fenced` lines
+A statement starts at its `-- name:` line; `-- parameters:`, `-- index:` and `-- fenced` lines
 below it are checked by the tests. Invariant: no SQL is put together at run time.
 """
 
@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cache
-from importlib.resources import files
+from pathlib import Path
 
 _NAME = re.compile(r"^-- name: ([a-z_]+)$", re.MULTILINE)
 _PARAMETERS = re.compile(r"^-- parameters:((?:.|\n-- )*?)\n-- index:", re.MULTILINE)
@@ -58,11 +58,17 @@ def _listed(text: str) -> tuple[str, ...]:
     return tuple(part.strip() for part in text.split(",") if part.strip())
 
 
+def statement_files() -> list[Path]:
+    """Return the `.sql` files in the store's subpackages. Directories without Python code hold DDL, not statements."""
+    packages = (marker.parent for marker in Path(__file__).parents[1].glob("*/__init__.py"))
+    return sorted(file for package in packages for file in package.glob("*.sql"))
+
+
 @cache
 def load() -> Mapping[str, Statement]:
     """All statements by name. Raises `ValueError` if two files use one name."""
     found: dict[str, Statement] = {}
-    for file in sorted(files("relay.store").joinpath("sql").iterdir(), key=lambda entry: entry.name):
+    for file in statement_files():
         for statement in parse(file.read_text(encoding="utf-8")):
             if statement.name in found:
                 raise ValueError(f"two statements are named {statement.name}")

@@ -1,0 +1,1 @@
+"""Administrative tasks that work directly on the database: doctor, verify, re-encryption and the first key."""

@@ -1,0 +1,1 @@
+"""The `/v1` API, with one package per resource."""

@@ -1,0 +1,1 @@
+"""The route that receivers call to acknowledge deliveries."""

@@ -1,0 +1,1 @@
+"""The route that lists the audit log."""

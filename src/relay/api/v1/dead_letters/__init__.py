@@ -1,0 +1,1 @@
+"""Routes that list, re-drive and discard dead letters."""

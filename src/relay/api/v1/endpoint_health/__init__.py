@@ -1,0 +1,1 @@
+"""Routes that report the health of endpoints."""

@@ -1,0 +1,1 @@
+"""Routes for event types and their JSON Schemas."""

@@ -1,0 +1,1 @@
+"""The route that reports a tenant's health signals."""

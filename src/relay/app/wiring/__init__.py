@@ -1,0 +1,1 @@
+"""Build each component of a worker from the settings."""

@@ -1,0 +1,1 @@
+"""Commands that work directly on the settings or the database."""

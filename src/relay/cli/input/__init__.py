@@ -1,0 +1,1 @@
+"""Options, settings and standard input that several commands share."""

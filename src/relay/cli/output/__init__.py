@@ -1,0 +1,1 @@
+"""Tables, progress and other terminal output."""

@@ -1,0 +1,1 @@
+"""The console's pages, with one package per page."""

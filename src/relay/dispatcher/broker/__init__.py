@@ -1,0 +1,1 @@
+"""Broker mode: announce due deliveries and claim the announced ones."""

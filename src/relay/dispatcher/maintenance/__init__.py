@@ -1,0 +1,1 @@
+"""Background tasks: heartbeats, expired leases, retention and statistics."""

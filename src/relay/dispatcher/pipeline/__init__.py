@@ -1,0 +1,1 @@
+"""The delivery pipeline: claim, admit, send and record."""

@@ -1,0 +1,1 @@
+"""Rules for credentials, signed requests and the audit log."""

@@ -1,0 +1,1 @@
+"""Rules for deliveries: lifecycle, retries, rate limits and the circuit breaker."""

@@ -1,0 +1,1 @@
+"""The egress policy, which protects against server-side request forgery (SSRF)."""

@@ -1,0 +1,1 @@
+"""Endpoint configuration, signing and health."""

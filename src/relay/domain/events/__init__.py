@@ -1,0 +1,1 @@
+"""Rules for events: envelopes, routing, schemas and receipts."""

@@ -1,0 +1,1 @@
+"""The telemetry events from which logs, metrics and traces derive."""

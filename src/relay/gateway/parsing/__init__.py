@@ -1,0 +1,1 @@
+"""Parse the headers and body of an ingest request into envelopes."""

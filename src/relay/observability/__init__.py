@@ -1,0 +1,1 @@
+"""Metrics, logs and traces, all derived from the telemetry events in `relay.domain.telemetry`."""

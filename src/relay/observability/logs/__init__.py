@@ -1,0 +1,1 @@
+"""Structured logs: event definitions, formatting, redaction and output."""

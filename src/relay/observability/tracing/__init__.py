@@ -1,0 +1,1 @@
+"""OpenTelemetry spans for ingest requests and delivery attempts."""

@@ -1,0 +1,1 @@
+"""Worker processes: the pool, supervision, signals and inherited sockets."""

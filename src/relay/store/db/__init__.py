@@ -1,0 +1,1 @@
+"""Connections, errors, migrations and SQL loading."""

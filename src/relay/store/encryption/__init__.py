@@ -1,0 +1,1 @@
+"""Encrypt stored secrets and rotate the encryption keys."""

@@ -1,0 +1,1 @@
+"""Read receipts, deliveries and signals."""

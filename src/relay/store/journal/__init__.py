@@ -1,0 +1,1 @@
+"""The journal: append, route, follow and verify events."""

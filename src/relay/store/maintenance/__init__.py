@@ -1,0 +1,1 @@
+"""Heartbeats, queue statistics, partitions and retention."""

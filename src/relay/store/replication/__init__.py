@@ -1,0 +1,1 @@
+"""Wait until commits have reached a quorum of servers."""

@@ -1,0 +1,1 @@
+"""Tools that ship with Relay: the embedded PostgreSQL, the test receiver and the load tester."""

@@ -1,0 +1,1 @@
+"""Initialize, configure and start one PostgreSQL server."""

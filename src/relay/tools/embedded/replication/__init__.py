@@ -1,0 +1,1 @@
+"""Run three embedded servers as a primary with two standbys."""

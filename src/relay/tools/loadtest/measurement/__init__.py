@@ -1,0 +1,1 @@
+"""Measure latency, CPU time and memory during a benchmark."""

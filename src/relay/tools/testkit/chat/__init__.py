@@ -1,0 +1,1 @@
+"""Fake Telegram and Discord APIs."""

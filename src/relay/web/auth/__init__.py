@@ -1,0 +1,1 @@
+"""Authenticate HTTP requests by API key, signature or client certificate."""
