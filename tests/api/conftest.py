@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from relay.api import readiness
+from relay.services import readiness
 from tests.api.world import World
 
 

@@ -30,3 +30,8 @@ def contents() -> Iterator[tuple[str, str, dict[str, Any]]]:
         }
         for which, said in {**bodies, **answers}.items():
             yield name, which, said
+
+
+def response_example(name: str) -> Any:
+    """Return the documented example of an operation's 200 response."""
+    return operations()[name]["responses"]["200"]["content"]["application/json"]["example"]

@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from relay.api.v1.acks import batcher
-from relay.api.v1.acks.batcher import Acking
 from relay.domain.delivery.lifecycle import DeliveryMove
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.telemetry.events import DeliveriesAcked, ReceiptsClosed
+from relay.services.receipts import batcher
+from relay.services.receipts.batcher import Acking
 from relay.store.db.errors import StoreUnavailable
 from relay.store.queue.acks import Ack, AckWanted
 from tests.api.world import World, new_id
@@ -170,7 +170,7 @@ async def test_a_database_that_is_away_is_told_to_all_who_wait_at_once(
 ) -> None:
     """Else each transaction would wait for it anew, and whoever stands last for all of them."""
     monkeypatch.setattr(batcher, "MOST", 1)
-    taking: Acking = world.api.state.acking
+    taking: Acking = world.api.state.deps.ack_batcher
     asked: list[int] = []
     acknowledge = taking._acks.acknowledge
 

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from relay.api.deps import ApiDeps
 from relay.domain.delivery.backoff import FOR_A_DAY
 from relay.domain.endpoints.config import Destination
 from relay.domain.ids import ENDPOINT, parse
+from relay.services import ServiceDeps
 from relay.transports.chat import Platforms
 from tests.api.world import ENDPOINTS, JSON, URL, World
 from tests.support.asgi import Reply, call
@@ -132,7 +132,7 @@ PASTED = [
 @pytest.fixture
 async def world_with_platforms(world: World) -> AsyncIterator[World]:
     """A world whose platforms are at an address of its own."""
-    deps: ApiDeps = world.api.state.deps
+    deps: ServiceDeps = world.api.state.deps
     base = "https://chats.example.com"
     world.api.state.deps = replace(deps, platforms=Platforms(telegram=f"{base}/telegram", discord=f"{base}/discord"))
     yield world
@@ -206,7 +206,7 @@ async def test_a_secret_of_an_endpoint_that_nobody_has_is_not_rotated(shared_wor
 @pytest.fixture
 async def private_world(world: World) -> AsyncIterator[World]:
     """A world whose platforms are said to be on loopback."""
-    deps: ApiDeps = world.api.state.deps
+    deps: ServiceDeps = world.api.state.deps
     base = "https://127.0.0.1"
     world.api.state.deps = replace(deps, platforms=Platforms(telegram=base, discord=base))
     yield world
@@ -228,7 +228,7 @@ async def test_a_platforms_private_address_is_refused_like_any_other(
 async def test_a_change_of_a_chat_judges_its_platforms_address_too(world: World, fields: dict[str, object]) -> None:
     """C41."""
     path = f"{ENDPOINTS}/{(await world.create(**fields))['id']}"
-    deps: ApiDeps = world.api.state.deps
+    deps: ServiceDeps = world.api.state.deps
     private = Platforms(telegram="https://10.0.0.1", discord="https://10.0.0.1")
     world.api.state.deps = replace(deps, platforms=private)
     reply = await world.send("PATCH", path, {"url": fields["url"]})

@@ -426,7 +426,7 @@ async def test_whoever_changes_credentials_at_once_with_many_others_waits_for_a_
 
 async def test_a_change_waits_for_its_turn_so_long_and_no_longer(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     await administered(world, "admin")
-    monkeypatch.setattr("relay.api.v1.credentials.changes.TURN_SECONDS", 0.0)
+    monkeypatch.setattr("relay.services.credentials.changes.TURN_SECONDS", 0.0)
     async with world.api.state.deps.prover.register.changing:  # the turn of a change that came before
         second = await world.send("POST", SOURCES, {"name": "second", "auth": ["hmac"]})
     assert refused(second) == (503, "overloaded")

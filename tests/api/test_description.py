@@ -14,7 +14,6 @@ from fastapi.routing import APIRoute
 from relay import gateway
 from relay.api.openapi import curl_examples
 from relay.api.openapi import document as documentation
-from relay.api.openapi.examples import BODIES
 from relay.web.problems import ERRORS, ErrorCode
 from tests.api.description import DOCUMENT, contents, operations
 from tests.api.world import World
@@ -85,16 +84,21 @@ def test_every_body_and_every_answer_has_an_example_of_its_shape(name: str, whic
 async def test_the_examples_of_bodies_are_taken(world: World) -> None:
     world.shown.append(bearer((await world.credentials.key("operator")).secret))
     endpoint, accepted = await world.create(), await world.post_event()
+    bodies = {
+        name: each["requestBody"]["content"]["application/json"]["example"]
+        for name, each in operations().items()
+        if "requestBody" in each
+    }
     ids = {
         "endpoints": endpoint["id"],
         "receipts": accepted["receipt_id"],
         "sources": (await world.send("POST", "/v1/sources", {"name": "older", "auth": ["hmac"]})).json()["id"],
-        "tenants": BODIES["create_tenant"]["application/json"]["id"],
+        "tenants": bodies["create_tenant"]["id"],
     }
-    for name, body in BODIES.items():
+    for name, body in bodies.items():
         operation = operations()[name]
         path = operation["path"].replace("{id}", ids.get(operation["path"].split("/")[2], ""))
-        value = body["application/json"]
+        value = body
         if name == "acknowledge":
             value = {"delivery_id": accepted["deliveries"][0]["id"]}
         for each in operation.get("parameters", ()):

@@ -79,7 +79,7 @@ async def test_counting_ends_at_a_most(world: World, monkeypatch: pytest.MonkeyP
 async def test_rates_of_many_attempts_are_of_the_last_ones_alone(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     """However many dead letters there are beside it, what succeeded lately is the rate."""
     monkeypatch.setattr("relay.store.endpoints.health.MOST_IN_DETAIL", 3)
-    monkeypatch.setattr("relay.api.v1.endpoint_health.models.MOST_IN_DETAIL", 3)
+    monkeypatch.setattr("relay.services.endpoints.health.MOST_IN_DETAIL", 3)
     endpoint = await world.create(name="ledger")
     for _ in range(4):
         await attempted(world, DeliveryMove.BURY, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, status_code=422)

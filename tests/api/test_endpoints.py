@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from relay.api.v1.endpoints import validation
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.endpoints.config import Destination
 from relay.domain.telemetry.events import DeadLettered
+from relay.services.endpoints import validation
 from tests.api.world import ENDPOINTS, URL, World, new_id
 from tests.support.odd_urls import REFUSED
 

@@ -12,7 +12,7 @@ from uuid import UUID
 import asyncpg
 import pytest
 
-from relay.api import readiness
+from relay.services import readiness
 from relay.store.db.database import Database
 from relay.store.maintenance import health as health_of_the_store
 from relay.store.maintenance.health import DISPATCHER, GATEWAY, Health, LateLook
@@ -293,7 +293,7 @@ async def test_numbers_are_written_out_beside_the_loop_and_not_on_it(world: Worl
         where.append(threading.current_thread())
         return "text/plain", b""
 
-    world.api.state.deps = replace(world.api.state.deps, exposition=exposition)
+    world.api.state.exposition = exposition
     assert (await world.get("/metrics")).status == 200
     assert where != [threading.current_thread()]
 

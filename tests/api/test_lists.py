@@ -8,9 +8,9 @@ from urllib.parse import quote, urlencode
 
 import pytest
 
-from relay.api.filters import read_instant
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.services.fields import parse_timestamp
 from relay.store.queue.deliveries import FIRST_LANE
 from tests.api.world import ENDPOINTS, World, new_id
 
@@ -299,7 +299,7 @@ async def test_the_same_instant_written_otherwise_is_the_same_filter(world: Worl
     ],
 )
 def test_an_instant_is_read_in_every_form_of_the_standard(text: str, instant: datetime) -> None:
-    assert read_instant(text) == instant
+    assert parse_timestamp(text) == instant
 
 
 async def test_a_list_has_nothing_of_another_tenant(world: World) -> None:

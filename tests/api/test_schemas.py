@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from relay.api.v1.schemas import routes as api_schemas
+from relay.services import schemas as api_schemas
 from relay.store.journal import schemas
 from tests.api.world import JSON, World
 from tests.support.asgi import Reply, call

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.api.v1.signals.cache import Looks
+from relay.services.signals.cache import Looks
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.history.signals import Signals, SignalsRead

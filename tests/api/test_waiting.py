@@ -11,9 +11,9 @@ from uuid import UUID
 import httpx
 import pytest
 
-from relay.api.v1.receipts.waiting import Waiting
 from relay.domain.delivery.lifecycle import DeliveryMove
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.services.receipts.waiting import Waiting
 from relay.store.history.receipts import Receipts
 from relay.web.problems import Refused
 from tests.api.world import World

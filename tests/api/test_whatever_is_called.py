@@ -23,7 +23,7 @@ from schemathesis.specs.openapi.checks import (
     unsupported_method,
 )
 
-from relay.api.v1.receipts.routes import LONGEST_WAIT_SECONDS
+from relay.api.v1.receipts import LONGEST_WAIT_SECONDS
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
 from relay.domain.delivery.outcome import OutcomeClass

@@ -19,7 +19,7 @@ import asyncpg
 from fastapi import FastAPI
 from starlette.types import ASGIApp
 
-from relay.api import ApiDeps, EndpointLimits, create_api
+from relay.api import create_api
 from relay.domain import ids
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.backoff import DEFAULT
@@ -29,6 +29,7 @@ from relay.domain.delivery.request import Phases
 from relay.domain.egress.policy import EgressPolicy
 from relay.gateway import IngestLimits, Rulebook, Senders, create_gateway
 from relay.sandbox.pool import Judge
+from relay.services import EndpointLimits, ServiceDeps
 from relay.store.auth.audit import Audit
 from relay.store.auth.credentials import Issuer
 from relay.store.auth.signed_requests import SignedRequests
@@ -179,7 +180,7 @@ class World:
             limits=IngestLimits(MAX_BODY_BYTES, 4 * MAX_BODY_BYTES),
         )
         api = create_api(
-            ApiDeps(
+            ServiceDeps(
                 endpoints=endpoints,
                 destinations=destinations,
                 receipts=receipts,
@@ -195,7 +196,6 @@ class World:
                 judge=judge,
                 issuer=Issuer(database, vault),
                 prover=prover,
-                once=Once(SignedRequests(database)),
                 health=health,
                 intake=health,
                 barrier=barrier,
@@ -205,15 +205,16 @@ class World:
                 platforms=Platforms(),
                 limits=EndpointLimits(in_flight=32, most_in_flight=256, most_timeout_seconds=55.0, retry=DEFAULT),
                 secret_overlap_seconds=3600.0,
-                max_body_bytes=MAX_BODY_BYTES,
                 ready_late_seconds=READY_LATE_SECONDS,
                 wake=gateway.wakeups.announce,
-                send_test=gateway.trial.send,
-                exposition=lambda accept: (f"text/plain; asked={accept!r}", b"relay_up 1\n"),
+                publisher=gateway.publisher,
                 is_leaving=draining,
                 is_draining=draining,
-                version="1.2.3",
-            )
+            ),
+            once=Once(SignedRequests(database)),
+            max_body_bytes=MAX_BODY_BYTES,
+            exposition=lambda accept: (f"text/plain; asked={accept!r}", b"relay_up 1\n"),
+            version="1.2.3",
         )
         app = by_path(gateway.routes, api)
         try:

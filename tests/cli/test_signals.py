@@ -10,11 +10,11 @@ import httpx
 import pytest
 from rich.console import Console, Group
 
-from relay.api.openapi.examples import ANSWERS
 from relay.cli.api.client import Client
 from relay.cli.output.signals import MOST_CONSUMERS, Signals, follow_signals
+from tests.api.description import response_example
 
-EXAMPLE: Any = ANSWERS["read_signals"]["200"]["application/json"]
+EXAMPLE: Any = response_example("read_signals")
 
 
 def looks(*answers: httpx.Response) -> list[Signals]:

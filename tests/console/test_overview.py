@@ -7,14 +7,14 @@ from typing import Any
 
 import pytest
 
-from relay.api.openapi.examples import ANSWERS
 from relay.console.pages.overview.view import OPEN_END, overview
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.web.story.signals import letters, seconds
+from tests.api.description import response_example
 from tests.console.world import Browser, ConsoleWorld
 
-SIGNALS: dict[str, Any] = ANSWERS["read_signals"]["200"]["application/json"]
+SIGNALS: dict[str, Any] = response_example("read_signals")
 
 
 def signals(**changes: Any) -> dict[str, Any]:

@@ -14,11 +14,11 @@ from uuid import UUID
 
 import pytest
 
-from relay.api import ApiDeps
 from relay.domain import ids
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.endpoints.config import Destination
 from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
+from relay.services import ServiceDeps
 from relay.transports.chat import Platforms
 from relay.transports.redaction import STARS
 from tests.api.world import ENDPOINTS, World
@@ -44,7 +44,7 @@ def trap() -> Iterator[Trap]:
 @pytest.fixture
 async def world(database_dsn: str) -> AsyncIterator[World]:
     async with World.over(database_dsn) as made:
-        deps: ApiDeps = made.api.state.deps
+        deps: ServiceDeps = made.api.state.deps
         made.api.state.deps = replace(deps, egress=STRICT)
         yield made
 
@@ -85,7 +85,7 @@ async def test_no_spelling_of_a_platforms_address_lets_a_chat_be_created_or_chan
 ) -> None:
     fields = {"url": f"{transport}://1", "secret": TOKENS[transport]}
     existing = await world.create(**fields)
-    deps: ApiDeps = world.api.state.deps
+    deps: ServiceDeps = world.api.state.deps
     for host in SPELLINGS:
         world.api.state.deps = replace(deps, platforms=leading_to(trap, host))
         for method, path, body in (

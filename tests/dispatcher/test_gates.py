@@ -6,7 +6,6 @@ from dataclasses import replace
 
 import pytest
 
-from relay.api.v1.receipts.views import next_attempt_at, waiting_for
 from relay.dispatcher import ClaimTuning
 from relay.dispatcher.pipeline.executor import Launcher
 from relay.domain.delivery.lifecycle import DeliveryStatus
@@ -20,6 +19,7 @@ from relay.domain.telemetry.events import (
     LoopSucceeded,
     ReceiptsClosed,
 )
+from relay.services.receipts.views import next_attempt_at, waiting_for
 from relay.store.db.database import Database
 from tests.support.dispatching import RETRY, TUNING, House
 from tests.support.gate import Gate

@@ -13,6 +13,7 @@ import pytest
 from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.sandbox import pool
 from relay.sandbox.pool import Weighed
+from relay.services.publisher import NewEvent
 from relay.web.auth.caller import ANONYMOUS
 from relay.web.problems import FieldFault
 from tests.gateway.world import JSON, TENANT, World, element, event
@@ -118,7 +119,9 @@ async def test_a_type_without_a_schema_passes_unless_the_tenant_is_strict(world:
 async def test_a_strict_tenant_may_still_send_test_events(world: World) -> None:
     endpoint = await world.subscribe()
     await world.schemas.set_strict(TENANT, strict=True)
-    assert (await world.gateway.trial.send(ANONYMOUS, endpoint, "ledger")).status == 202
+    assert (
+        await world.gateway.publisher.publish_to(ANONYMOUS, NewEvent("relay.test", b"{}"), endpoint)
+    ).result.deliveries
 
 
 async def test_a_schema_counts_from_its_commit_for_a_gateway_that_knows_nothing_of_it(world: World) -> None:

@@ -1,8 +1,4 @@
-"""Whether this process lives and can work, and its numbers.
-
-Owns the three calls; what readiness depends on is worked out in `readiness`. Needs no credential. Invariant: each of
-these calls answers soon, whatever the database does.
-"""
+"""Liveness, readiness and metrics. These routes need no credential and never wait long for the database."""
 
 from __future__ import annotations
 
@@ -12,86 +8,70 @@ from typing import Annotated, Literal
 from fastapi import APIRouter, Query, Request, Response
 from pydantic import BaseModel
 
-from relay.api.deps import Deps
-from relay.api.openapi.document import operation_id
 from relay.api.openapi.problems import problems_at_root
-from relay.api.readiness import OK, Readiness
+from relay.services.readiness import ReadinessShown
+from relay.services.status import check_readiness
 from relay.web.problems import ErrorCode
 
-router = APIRouter(tags=["health"], generate_unique_id_function=operation_id)
+router = APIRouter(tags=["health"])
 
-
-_FOR = (
-    "`intake`: say whether events are taken, whatever becomes of deliveries: `database` and `journal`, and whether this"
-    " process stops. For whoever routes senders to this process."
-)
-
-_TEXT = {"type": "string"}
+_FOR = "Use `intake` in load balancers. It checks only whether events can be accepted, and ignores deliveries."
+_METRICS = {"schema": {"type": "string"}, "example": "idempotent_replays_total 0.0\n"}
+_NOT_READY = {
+    "ready": False,
+    "checks": {"database": "the database does not respond"},
+    "durability": {"confirmed": 1, "of": 1},
+}
 
 
 class Alive(BaseModel):
-    """The process answers."""
+    """The process is running."""
 
     status: Literal["ok"] = "ok"
 
 
-class DurabilityShown(BaseModel):
-    """How many copies, of how many that there are, a 202 waits for."""
-
-    confirmed: int
-    of: int
-
-
-class ReadinessShown(BaseModel):
-    """Whether events are taken and delivered: each check is `ok`, or the fault in words; and what a 202 waits for."""
-
-    ready: bool
-    checks: dict[str, str]
-    durability: DurabilityShown
-
-
-@router.get("/healthz")
+@router.get("/healthz", operation_id="healthz")
 async def healthz() -> Alive:
-    """Say whether this process lives. Says nothing about what it depends on."""
+    """Check that this process is running. Its dependencies are not checked."""
     return Alive()
 
 
 @router.get(
     "/readyz",
+    operation_id="readyz",
     responses={
         **problems_at_root(ErrorCode.BAD_FILTER),
-        503: {"description": "Not ready; `checks` says why.", "model": ReadinessShown},
+        503: {
+            "description": "Not ready. See `checks` for the reason.",
+            "model": ReadinessShown,
+            "content": {"application/json": {"example": _NOT_READY}},
+        },
     },
 )
 async def readyz(
     request: Request,
-    deps: Deps,
     response: Response,
     part: Annotated[Literal["intake"] | None, Query(alias="for", description=_FOR)] = None,
 ) -> ReadinessShown:
-    """Say whether events are taken and delivered now. The answer is shared by all who ask within a second or a few."""
-    readiness: Readiness = request.app.state.readiness
-    checks = dict(await (readiness.checks() if part is None else readiness.checks_of_intake()))
-    if deps.is_leaving():
-        checks["gateway"] = "this process is stopping"
-    ready = all(outcome == OK for outcome in checks.values())
-    response.status_code = 200 if ready else 503
-    confirmed, of = deps.barrier.durability
-    return ReadinessShown(ready=ready, checks=checks, durability=DurabilityShown(confirmed=confirmed, of=of))
+    """Check that events can be accepted and delivered. The result is cached for one to five seconds."""
+    readiness = await check_readiness(request.app.state.deps, ingest_only=part is not None)
+    response.status_code = 200 if readiness.ready else 503
+    return readiness
 
 
 @router.get(
     "/metrics",
+    operation_id="metrics",
     response_class=Response,
     responses={
         200: {
-            "description": "One line for each series, in the format that `Accept` asks for.",
-            "content": {"text/plain": {"schema": _TEXT}, "application/openmetrics-text": {"schema": _TEXT}},
+            "description": "Metrics in the format that `Accept` requests.",
+            "content": {"text/plain": _METRICS, "application/openmetrics-text": _METRICS},
         }
     },
 )
-async def metrics(request: Request, deps: Deps) -> Response:
-    """Show the numbers of this gateway and its sibling workers, for Prometheus."""
-    # in a thread: writing them all out takes longer than an event may have to wait
-    content_type, text = await asyncio.to_thread(deps.exposition, request.headers.get("accept", ""))
+async def metrics(request: Request) -> Response:
+    """Retrieve Prometheus metrics for all workers of this gateway."""
+    # Rendering is slow enough to delay ingest, so it runs in a thread.
+    content_type, text = await asyncio.to_thread(request.app.state.exposition, request.headers.get("accept", ""))
     return Response(text, headers={"content-type": content_type})

@@ -1,8 +1,7 @@
-"""The gateway worker: ingest, API and console behind one socket.
+"""The gateway worker, which serves ingest, the API and the console on one socket.
 
-Owns the wiring of one process and the order of its drain: readiness says no, after the delay that is set the socket
-closes, requests under way are answered, what was taken in is appended. Invariant: an event that was answered 202 is
-durable, and no request that was taken in is dropped before the bound.
+On shutdown, readiness fails first. After the configured delay the socket closes, requests in progress finish, and
+accepted events are appended. No accepted request is dropped before the drain timeout.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from functools import partial
 from starlette.types import ASGIApp
 
 from relay import __version__
-from relay.api import ApiDeps, EndpointLimits, create_api
+from relay.api import create_api
 from relay.app.connections import GATEWAY_OWN, check_connections, of_gateways
 from relay.app.installation import (
     Installation,
@@ -47,6 +46,7 @@ from relay.process.roles import LAST_APPENDS_SECONDS, Role
 from relay.process.sockets import address_of
 from relay.process.worker import main
 from relay.sandbox.pool import Judge, judging
+from relay.services import EndpointLimits, ServiceDeps
 from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
 from relay.store.auth.audit import Audit
@@ -88,15 +88,16 @@ logger = logging.getLogger("relay")
 
 _APPENDING, _WAKING, _CHECKING = 2, 1, 1
 _BARRIER = GATEWAY_OWN - _APPENDING - _WAKING - _CHECKING
-"""Connections for the append in flight and the reading of the rules, for wake-ups, for readiness, and for the barrier
-where a quorum is asked for, which hangs for as long as there is none. What is left of `RELAY_DATABASE_POOL` is the
-API's, so that no reader of receipts can make an event wait or this process look ill; a pooler may stand before it."""
+"""Dedicated connections for appends and routing rules, wake-ups, readiness checks and the quorum barrier, which blocks
+while the quorum is missing. The API gets the rest of `RELAY_DATABASE_POOL`, optionally through a pooler, so API load
+cannot delay ingest or fail health checks.
+"""
 
 API_SECONDS = 8.0
-"""How long a call to the API may work with the database before its caller is told that this does not answer."""
+"""The database timeout for an API request."""
 
 API_BODY_BYTES = 1024 * 1024
-"""The largest body of a call to the API; an endpoint with everything that it may have is a tenth of that."""
+"""The maximum size of an API request body. The largest valid endpoint is about a tenth of this."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,12 +115,11 @@ class _Parts:
     prover: Prover
     judge: Judge
     barrier: Barrier
-    metrics: Metrics
     emit: Listener
 
 
 async def run_gateway(work: Work) -> None:
-    """Serve until told to stop. Raises `CannotRun` if the database or its keys are not as needed."""
+    """Serve until asked to stop. Raise `CannotRun` if the database or the encryption keys are unusable."""
     installation = find(work.settings)
     world = ambient()
     vault = installation.vault()
@@ -142,13 +142,13 @@ async def run_gateway(work: Work) -> None:
                 prover = _prover(work, pools, vault, world)
                 rulebook = Rulebook(Endpoints(pools.appends, vault), Schemas(pools.appends), Schemas(pools.api), judge)
                 gateway = _gateway(work.settings, pools, rulebook, prover, world, barrier, emit)
-                parts = _Parts(gateway, prover, judge, barrier, metrics, emit)
+                parts = _Parts(gateway, prover, judge, barrier, emit)
                 deps = _deps(work, pools, vault, parts)
-                await _serve(work, gateway, _behind_the_ingest(work.settings, deps, pools), emit)
+                await _serve(work, gateway, _behind_the_ingest(work.settings, deps, pools, metrics), emit)
 
 
 async def _serve(work: Work, gateway: Gateway, otherwise: ASGIApp, emit: Listener) -> None:
-    """Serve the ingest and everything else until told to stop, then bring the gateway to its end."""
+    """Serve requests until asked to stop, then drain the gateway."""
     tls = tls_of(work.settings)
     try:
         await gateway.start()
@@ -182,14 +182,14 @@ def _barrier(settings: Settings, pools: _Pools, world: Ambient, emit: Listener) 
 
 
 async def _tell_of_unused(pools: _Pools, settings: Settings) -> None:
-    """Standbys that nobody waits for are worth a line: whoever runs some expects a 202 to mean more."""
+    """Warn about standbys that the quorum ignores, because the operator probably expects a 202 to include them."""
     unused = unused_standbys(await examine(pools.checks, settings.journal_quorum), settings.journal_quorum)
     if unused is not None:
         logger.warning("standbys_not_waited_for", extra={"fields": {"detail": unused}})
 
 
 def _prover(work: Work, pools: _Pools, vault: Vault, world: Ambient) -> Prover:
-    """Without any credential everybody is anonymous, if only this machine can connect."""
+    """Create the authenticator. Without credentials, anonymous access is allowed only on a loopback address."""
     reader = CredentialReader(pools.appends, vault, monotonic=world.monotonic)
     register = Register(reader.read, monotonic=world.monotonic, is_private=address_of(work.listener).is_loopback)
     return Prover(register=register, signers=reader.signer, ambient=world)
@@ -222,9 +222,9 @@ def _gateway(
     )
 
 
-def _deps(work: Work, pools: _Pools, vault: Vault, parts: _Parts) -> ApiDeps:
+def _deps(work: Work, pools: _Pools, vault: Vault, parts: _Parts) -> ServiceDeps:
     settings, gateway = work.settings, parts.gateway
-    return ApiDeps(
+    return ServiceDeps(
         endpoints=Endpoints(pools.api, vault),
         destinations=Destinations(pools.api, vault, default_retry=settings.retry),
         receipts=Receipts(pools.api),
@@ -244,7 +244,6 @@ def _deps(work: Work, pools: _Pools, vault: Vault, parts: _Parts) -> ApiDeps:
         judge=parts.judge,
         issuer=Issuer(pools.api, vault),
         prover=parts.prover,
-        once=Once(SignedRequests(pools.wakeups)),
         health=Health(pools.checks),
         intake=Health(pools.appends),
         barrier=parts.barrier,
@@ -259,25 +258,23 @@ def _deps(work: Work, pools: _Pools, vault: Vault, parts: _Parts) -> ApiDeps:
             retry=settings.retry,
         ),
         secret_overlap_seconds=settings.secret_overlap_secs,
-        max_body_bytes=API_BODY_BYTES,
         ready_late_seconds=settings.ready_late_secs,
         wake=gateway.wakeups.announce,
-        send_test=gateway.trial.send,
-        exposition=parts.metrics.exposition,
+        publisher=gateway.publisher,
         is_leaving=work.leaving.is_set,
         is_draining=work.stop.is_set,
-        version=__version__,
     )
 
 
-def _behind_the_ingest(settings: Settings, deps: ApiDeps, pools: _Pools) -> ASGIApp:
-    api = create_api(deps)
+def _behind_the_ingest(settings: Settings, deps: ServiceDeps, pools: _Pools, metrics: Metrics) -> ASGIApp:
+    once = Once(SignedRequests(pools.wakeups))
+    api = create_api(deps, once=once, max_body_bytes=API_BODY_BYTES, exposition=metrics.exposition, version=__version__)
     if not settings.console:
         return api
     return beneath("/console", create_console(_console_deps(settings, deps, pools, api)), api)
 
 
-def _console_deps(settings: Settings, deps: ApiDeps, pools: _Pools, api: ASGIApp) -> ConsoleDeps:
+def _console_deps(settings: Settings, deps: ServiceDeps, pools: _Pools, api: ASGIApp) -> ConsoleDeps:
     return ConsoleDeps(
         api=api,
         prover=deps.prover,
@@ -289,13 +286,13 @@ def _console_deps(settings: Settings, deps: ApiDeps, pools: _Pools, api: ASGIApp
         health=deps.health,
         ambient=deps.ambient,
         is_draining=deps.is_draining,
-        version=deps.version,
+        version=__version__,
     )
 
 
 @asynccontextmanager
 async def _pools(installation: Installation, settings: Settings) -> AsyncIterator[_Pools]:
-    """The pools of one process, `RELAY_DATABASE_POOL` connections together."""
+    """Open the process's pools, which total `RELAY_DATABASE_POOL` connections."""
     left = settings.database_pool - GATEWAY_OWN
     async with (
         installation.database(f"{NAME} appends", _APPENDING, within=APPEND_SECONDS) as appends,

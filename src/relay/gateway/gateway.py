@@ -13,13 +13,13 @@ from relay.domain.runtime import Ambient
 from relay.domain.telemetry.events import Listener
 from relay.gateway.append.appender import MOST_WAITING, Appender
 from relay.gateway.append.wakeups import Wakeups
+from relay.gateway.publisher import JournalPublisher
 from relay.gateway.route_cache import Snapshots
 from relay.gateway.routes import batch
 from relay.gateway.routes import single as ingest
 from relay.gateway.routes.batch import Batch
 from relay.gateway.routes.senders import Senders
 from relay.gateway.routes.single import Ingest
-from relay.gateway.test_events import Trial
 from relay.gateway.validation import Checks
 from relay.sandbox.pool import Judge
 from relay.store.endpoints.config import Endpoints
@@ -58,10 +58,10 @@ class Rulebook:
 
 @dataclass(frozen=True, slots=True)
 class Gateway:
-    """A gateway at work: `routes` maps paths to the applications that serve them, `trial` sends test events."""
+    """A gateway at work: `routes` maps paths to the applications that serve them, `publisher` is for services."""
 
     routes: dict[str, ASGIApp]
-    trial: Trial
+    publisher: JournalPublisher
     snapshots: Snapshots
     register: Register
     appender: Appender
@@ -135,7 +135,7 @@ def create_gateway(
         max_payload_bytes=limits.payload_bytes,
         traces=limits.traces,
     )
-    trial = Trial(appender=appender, ambient=ambient)
+    publisher = JournalPublisher(appender, senders, checks, ambient, emit, limits.payload_bytes)
     return Gateway(
-        {ingest.PATH: single, batch.PATH: several}, trial, snapshots, senders.register, appender, waker, ambient
+        {ingest.PATH: single, batch.PATH: several}, publisher, snapshots, senders.register, appender, waker, ambient
     )

@@ -1,8 +1,4 @@
-"""Every call as a line for a shell, made from the description of the API.
-
-Owns the form of these lines, for the page at `/docs` and for the documentation. Invariant: a line makes the call that
-the description's examples tell of, and is good for a shell as it stands.
-"""
+"""Generate a runnable curl command for each operation from the examples in the OpenAPI document."""
 
 from __future__ import annotations
 
@@ -13,20 +9,19 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 BASE = "http://127.0.0.1:8080"
-"""Where a gateway listens unless it is told otherwise."""
+"""The gateway's default address."""
 
 _JSON = "application/json"
 
 
 def operations(document: Mapping[str, Any]) -> Iterator[tuple[str, str, dict[str, Any]]]:
-    """Method, path and what is said of it, for each call of a description."""
+    """Yield the method, path and definition of each operation."""
     for path, methods in document["paths"].items():
         for method, operation in methods.items():
             yield method.upper(), path, operation
 
 
 def curl(method: str, path: str, operation: Mapping[str, Any], *, base: str = BASE) -> str:
-    """The call with the examples of its description."""
     parameters = operation.get("parameters", ())
     query = {each["name"]: each["example"] for each in parameters if each["in"] == "query" and "example" in each}
     for each in parameters:
@@ -44,7 +39,7 @@ def curl(method: str, path: str, operation: Mapping[str, Any], *, base: str = BA
 
 
 def reference(document: Mapping[str, Any]) -> str:
-    """Every call as Markdown, for the documentation."""
+    """Return the commands for all operations as Markdown."""
     lines: list[str] = []
     for tag in document["tags"]:
         lines += [f"### {tag['name'].capitalize()}", "", "```sh"]

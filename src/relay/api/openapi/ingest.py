@@ -1,41 +1,39 @@
-"""The ingest routes in the description of the API. The framework does not serve them, so it cannot describe them.
-
-Owns what the description says of `POST /v1/events` and `POST /v1/events/batch`. Invariant: each code with which the
-gateway refuses an event is named here.
-"""
+"""Describe the ingest routes in OpenAPI. FastAPI does not serve them, so it cannot describe them."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Any
 
-from relay.api.fields import A_DELIVERY, A_RECEIPT, AN_ENDPOINT, id_form
 from relay.api.openapi.problems import IDEMPOTENCY_KEY, REFERENCE, REPLAY, problems
+from relay.services.fields import EXAMPLE_DELIVERY, EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EXAMPLE_TIME, id_schema
 from relay.web.problems import ErrorCode
 
 _ACCEPTED: dict[str, Any] = {
     "type": "object",
     "title": "EventAccepted",
-    "description": "The receipt of an event that is durable and owed to these endpoints.",
+    "description": "The receipt for a durably stored event, with its deliveries.",
     "required": ["receipt_id", "event_id", "journal_pos", "received_at", "durability", "deliveries"],
     "properties": {
-        "receipt_id": {"type": "string", **id_form(A_RECEIPT)},
+        "receipt_id": {"type": "string", **id_schema(EXAMPLE_RECEIPT)},
         "event_id": {
             "type": "string",
-            "description": "The Idempotency-Key, a CloudEvent's id or a batch's event_id, else an id made here.",
+            "description": "The Idempotency-Key, CloudEvent id or batch `event_id`. Generated if you send none.",
+            "examples": ["invoice-4711-paid"],
         },
         "journal_pos": {
             "type": "string",
-            "description": "The partition and the gapless number in it.",
+            "description": "The journal partition and the event's gapless sequence number in it.",
             "pattern": "^p[0-9]{2}:[0-9]+$",
             "examples": ["p06:18442913"],
         },
-        "received_at": {"type": "string", "format": "date-time"},
+        "received_at": {"type": "string", "format": "date-time", "examples": [EXAMPLE_TIME]},
         "durability": {
             "type": "object",
-            "description": "How many copies of the journal this answer waited for, of how many there are.",
+            "description": "How many copies of the journal confirmed the event, and how many exist.",
             "required": ["confirmed", "of"],
             "properties": {"confirmed": {"type": "integer"}, "of": {"type": "integer"}},
+            "examples": [{"confirmed": 1, "of": 1}],
         },
         "deliveries": {
             "type": "array",
@@ -43,39 +41,45 @@ _ACCEPTED: dict[str, Any] = {
                 "type": "object",
                 "required": ["id", "endpoint_id", "consumer"],
                 "properties": {
-                    "id": {"type": "string", **id_form(A_DELIVERY)},
-                    "endpoint_id": {"type": "string", **id_form(AN_ENDPOINT)},
-                    "consumer": {"type": "string"},
+                    "id": {"type": "string", **id_schema(EXAMPLE_DELIVERY)},
+                    "endpoint_id": {"type": "string", **id_schema(EXAMPLE_ENDPOINT)},
+                    "consumer": {"type": "string", "examples": ["ledger"]},
                 },
             },
         },
     },
 }
 
-_REFUSED: dict[str, Any] = {
+_REJECTED: dict[str, Any] = {
     "type": "object",
     "title": "EventRefused",
-    "description": "What kept one event of a batch out, alone.",
+    "description": "The reason why one event in a batch was rejected.",
     "required": ["error"],
     "properties": {"error": REFERENCE},
 }
 
-SCHEMAS = {"EventAccepted": _ACCEPTED, "EventRefused": _REFUSED}
+SCHEMAS = {"EventAccepted": _ACCEPTED, "EventRefused": _REJECTED}
 
 ACCEPTED = {"$ref": "#/components/schemas/EventAccepted"}
 
 Header = tuple[str, str]
-"""What it says, and an example."""
+"""A header's description and example."""
 
-_ONE_EVENTS_HEADERS: Mapping[str, Header] = {
-    "Relay-Event-Type": ("The event's type; then the body may be of any content type.", "invoice.paid"),
+_SINGLE_EVENT_HEADERS: Mapping[str, Header] = {
+    "Relay-Event-Type": ("The event type. If you set it, the body can have any content type.", "invoice.paid"),
     "Idempotency-Key": (IDEMPOTENCY_KEY, "invoice-4711-paid"),
-    "Relay-Schema": ("The schema to check the payload against, instead of its type's newest one.", "invoice.paid/v3"),
-    "ce-specversion": ("Of a CloudEvent in the binary mode: `1.0`.", "1.0"),
-    "ce-id": ("The CloudEvent's id, which is the event's; with its source it names the request.", "4711"),
+    "Relay-Schema": (
+        "The schema to validate the payload against. Defaults to the newest one for the event type.",
+        "invoice.paid/v3",
+    ),
+    "ce-specversion": ("The CloudEvents version in binary mode: `1.0`.", "1.0"),
+    "ce-id": (
+        "The CloudEvent's id, used as the event id. Together with the source, it is the idempotency key.",
+        "4711",
+    ),
     "ce-source": ("The CloudEvent's source, a URI reference.", "/billing"),
     "ce-type": (
-        "The CloudEvent's type, which is the event's. Other `ce-` headers are kept and sent on as well.",
+        "The CloudEvent's type, used as the event type. Other `ce-` headers are stored and forwarded.",
         "invoice.paid",
     ),
 }
@@ -86,10 +90,10 @@ _HEADERS: Mapping[str, Header] = {
         "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
     ),
     "tracestate": ("W3C trace context.", "vendor=value"),
-    "Relay-Hops": ("How many Relays the event went through; more than 8 are refused.", "1"),
+    "Relay-Hops": ("How many Relay installations the event has passed through. More than 8 is rejected.", "1"),
 }
 
-_REFUSALS = (
+_ERRORS = (
     ErrorCode.CREDENTIAL_MISSING,
     ErrorCode.CREDENTIAL_INVALID,
     ErrorCode.SIGNATURE_INVALID,
@@ -108,17 +112,16 @@ _REFUSALS = (
     ErrorCode.JOURNAL_QUORUM,
 )
 
-_OF_ONE_EVENT = (
+_PER_EVENT_ERRORS = (
     ErrorCode.TYPE_MISSING,
     ErrorCode.IDEMPOTENCY_KEY_REUSED,
     ErrorCode.SCHEMA_VIOLATION,
     ErrorCode.UNSTORABLE,
 )
-"""What a batch is not refused with: it stands in the result of the event concerned."""
+"""Errors that appear in one event's result instead of failing the whole batch."""
 
 
 def paths() -> dict[str, Any]:
-    """The ingest routes by path."""
     return {"/v1/events": {"post": _ingest()}, "/v1/events/batch": {"post": _ingest_batch()}}
 
 
@@ -157,25 +160,33 @@ def _ingest() -> dict[str, Any]:
         "tags": ["events"],
         "summary": "Post an event",
         "operationId": "post_event",
-        "description": "Takes an event, makes it durable and answers with its receipt. The body is the payload, byte "
-        "for byte; its type is the top-level string `type` or the header `Relay-Event-Type`. A CloudEvent is taken "
-        "as such, in the binary mode (`ce-` headers) and in the structured one.",
-        "parameters": _header_parameters({**_ONE_EVENTS_HEADERS, **_HEADERS}),
+        "description": (
+            "Stores an event durably and returns its receipt. The body is the payload and is delivered unchanged. "
+            "The event type comes from the top-level `type` string or the `Relay-Event-Type` header. CloudEvents "
+            "are accepted in binary mode (`ce-` headers) and structured mode."
+        ),
+        "parameters": _header_parameters({**_SINGLE_EVENT_HEADERS, **_HEADERS}),
         "requestBody": {
             "required": True,
             "content": {
-                "application/json": {"schema": event},
-                "application/cloudevents+json": {"schema": cloudevent},
-                "*/*": {"schema": {}},
+                "application/json": {
+                    "schema": event,
+                    "example": {"type": "invoice.paid", "invoice": "4711", "amount": "129.00"},
+                },
+                "application/cloudevents+json": {
+                    "schema": cloudevent,
+                    "example": {"specversion": "1.0", "id": "4711", "source": "/billing", "type": "invoice.paid"},
+                },
+                "*/*": {"schema": {}, "example": "Any bytes. Set the event type in Relay-Event-Type."},
             },
         },
         "responses": {
             "202": {
-                "description": "The event is durable.",
+                "description": "The event is durably stored.",
                 "headers": REPLAY,
                 "content": {"application/json": {"schema": ACCEPTED}},
             },
-            **{str(status): response for status, response in problems(*_REFUSALS).items()},
+            **{str(status): response for status, response in problems(*_ERRORS).items()},
         },
     }
 
@@ -189,11 +200,12 @@ def _ingest_batch() -> dict[str, Any]:
             "event_id": {
                 "type": "string",
                 "pattern": "^[!-~]{1,255}$",
-                "description": "The event's idempotency key, and its id.",
+                "description": "The event's id, which is also its idempotency key.",
             },
-            "payload": {"description": "Any JSON value; its bytes are kept as they stand in the request."},
+            "payload": {"description": "Any JSON value. It is stored exactly as it appears in the request."},
         },
         "additionalProperties": False,
+        "examples": [{"type": "invoice.paid", "event_id": "invoice-4711-paid", "payload": {"amount": "129.00"}}],
     }
     results = {
         "type": "object",
@@ -211,13 +223,15 @@ def _ingest_batch() -> dict[str, Any]:
             }
         },
     }
-    refusals = [code for code in _REFUSALS if code not in _OF_ONE_EVENT]
+    errors = [code for code in _ERRORS if code not in _PER_EVENT_ERRORS]
     return {
         "tags": ["events"],
         "summary": "Post up to 1,000 events",
         "operationId": "post_batch",
-        "description": "Takes up to 1,000 events, makes them durable in one append and answers with a result for each: "
-        "what a request of its own would have been answered, or why it was refused. One bad event spoils no other.",
+        "description": (
+            "Stores up to 1,000 events in one write and returns a receipt or an error for each. An invalid event "
+            "does not affect the others."
+        ),
         "parameters": _header_parameters(_HEADERS),
         "requestBody": {
             "required": True,
@@ -225,9 +239,9 @@ def _ingest_batch() -> dict[str, Any]:
         },
         "responses": {
             "202": {
-                "description": "What became of each event.",
+                "description": "The result for each event.",
                 "content": {"application/json": {"schema": results}},
             },
-            **{str(status): response for status, response in problems(*refusals).items()},
+            **{str(status): response for status, response in problems(*errors).items()},
         },
     }

@@ -1,8 +1,7 @@
-"""The pages at `/docs`: the description of the API, readable without anything from elsewhere.
+"""Render the `/docs` page from the OpenAPI document.
 
-Owns one page, made on the server from the same description that `/openapi.json` serves. It loads no script and no
-style from another host, so it works on a machine without the internet and can be served under a strict policy.
-Invariant: whatever stands in the description is text on the page, never markup, but for what it puts between backticks.
+The page loads no scripts or external styles, so it works offline and under a strict content security policy. All text
+from the document is escaped.
 """
 
 from __future__ import annotations
@@ -48,7 +47,7 @@ _BOUNDS = {
     "maxLength": "at most {} characters",
     "minItems": "at least {} items",
     "maxItems": "at most {} items",
-    "default": "by default {}",
+    "default": "default {}",
 }
 
 Schema = Mapping[str, Any]
@@ -56,7 +55,6 @@ Schema = Mapping[str, Any]
 
 @router.get("/docs")
 async def docs(request: Request) -> Response:
-    """The page."""
     document: dict[str, Any] = request.app.openapi()
     headers = {"content-security-policy": _POLICY, "x-content-type-options": "nosniff"}
     return Response("".join(_page(document)), media_type="text/html", headers=headers)
@@ -67,7 +65,7 @@ def _page(document: Mapping[str, Any]) -> Iterator[str]:
     yield f'<!doctype html><html lang="en"><meta charset="utf-8"><title>{escape(info["title"])} API</title>'
     yield f'<meta name="viewport" content="width=device-width"><style>{_STYLE}</style>'
     yield f"<h1>{escape(info['title'])} API {escape(info['version'])}</h1><p>{_text(info['description'])}</p>"
-    yield '<p>The same for machines: <a href="/openapi.json">/openapi.json</a></p>'
+    yield '<p>OpenAPI document: <a href="/openapi.json">/openapi.json</a></p>'
     for tag in document["tags"]:
         yield f"<h2>{escape(tag['name'].capitalize())}</h2><p>{_text(tag['description'])}</p>"
         for method, path, operation in operations(document):
@@ -77,7 +75,7 @@ def _page(document: Mapping[str, Any]) -> Iterator[str]:
     yield "<table><tr><th>code<th>status<th>meaning</tr>"
     for code, kind in ERRORS.items():
         yield f'<tr id="{code}"><td><code>{code}</code><td>{kind.status}<td>{_text(kind.meaning)}</tr>'
-    yield "</table><h2>Shapes</h2>"
+    yield "</table><h2>Schemas</h2>"
     for name, schema in sorted(document["components"]["schemas"].items()):
         yield f'<details id="shape-{escape(name)}"><summary><b>{escape(name)}</b></summary>'
         yield from _shape(schema)
@@ -100,7 +98,7 @@ def _operation(method: str, path: str, operation: Mapping[str, Any]) -> Iterator
     if "requestBody" in operation:
         yield "<h4>Body</h4>"
         yield from _contents(operation["requestBody"]["content"])
-    yield "<h4>Answers</h4>"
+    yield "<h4>Responses</h4>"
     for status, response in operation["responses"].items():
         yield f"<p><b>{status}</b> {_text(response['description'])}</p>"
         if int(status) < 400:
@@ -109,10 +107,10 @@ def _operation(method: str, path: str, operation: Mapping[str, Any]) -> Iterator
 
 
 def _contents(content: Mapping[str, Any]) -> Iterator[str]:
-    for media_type, said in content.items():
-        schema = _kind(said.get("schema", {}))
+    for media_type, media in content.items():
+        schema = _kind(media.get("schema", {}))
         yield f"<p><code>{escape(media_type)}</code>{f': {schema}' if schema else ''}</p>"
-        example = said.get("example")
+        example = media.get("example")
         if example is not None:
             text = example if isinstance(example, str) else json.dumps(example, indent=2, ensure_ascii=False)
             yield f"<pre>{escape(text)}</pre>"
@@ -132,7 +130,7 @@ def _shape(schema: Schema) -> Iterator[str]:
 
 
 def _kind(schema: Schema) -> str:
-    """What a value may be, in words."""
+    """Describe a schema's type and limits as HTML."""
     if "$ref" in schema:
         name = escape(schema["$ref"].removeprefix(_TO_SHAPES))
         return f'<a href="#shape-{name}">{name}</a>'
@@ -157,10 +155,10 @@ def _values(values: Iterable[object]) -> str:
 
 
 def _bounds(schema: Schema) -> str:
-    told = [words.format(escape(json.dumps(schema[key]))) for key, words in _BOUNDS.items() if key in schema]
-    return "".join(f", {each}" for each in told)
+    bounds = [words.format(escape(json.dumps(schema[key]))) for key, words in _BOUNDS.items() if key in schema]
+    return "".join(f", {each}" for each in bounds)
 
 
 def _text(text: str) -> str:
-    """Prose as markup: what stands between backticks is code."""
+    """Escape text, and render backticks as code."""
     return _CODE.sub(r"<code>\1</code>", escape(text))

@@ -1,7 +1,4 @@
-"""Problem documents in the description of the API: their shape, and which of them a route answers with.
-
-Owns the examples of problems. Invariant: each is what a gateway really says, in the shape that is described.
-"""
+"""Describe problem documents and each operation's error responses in OpenAPI."""
 
 from __future__ import annotations
 
@@ -16,7 +13,7 @@ REFERENCE = {"$ref": "#/components/schemas/Problem"}
 PROBLEM_SCHEMA: dict[str, Any] = {
     "type": "object",
     "title": "Problem",
-    "description": "RFC 9457. `code` is stable and for programs, `detail` is for people.",
+    "description": "An error (RFC 9457). Match on `code`, which is stable. The wording of `detail` can change.",
     "required": ["type", "title", "status", "detail", "code"],
     "properties": {
         "type": {"type": "string", "format": "uri-reference"},
@@ -26,7 +23,7 @@ PROBLEM_SCHEMA: dict[str, Any] = {
         "code": {"type": "string", "enum": [str(code) for code in ERRORS]},
         "errors": {
             "type": "array",
-            "description": "With `invalid` and `schema_violation`: what is wrong, and where.",
+            "description": "For `invalid` and `schema_violation`: each error and its location.",
             "items": {
                 "type": "object",
                 "required": ["pointer", "detail"],
@@ -36,29 +33,37 @@ PROBLEM_SCHEMA: dict[str, Any] = {
                 },
             },
         },
-        "reason": {"type": "string", "description": "With `url_refused`: one word for programs."},
-        "scope": {"type": "string", "description": "With `scope_missing`: the scope that is needed."},
-        "limit_bytes": {"type": "integer", "description": "With `payload_too_large`."},
-        "limit_events": {"type": "integer", "description": "With `payload_too_large`, for a batch of too many events."},
+        "reason": {"type": "string", "description": "For `url_refused`: a machine-readable reason."},
+        "scope": {"type": "string", "description": "For `scope_missing`: the required scope."},
+        "limit_bytes": {"type": "integer", "description": "For `payload_too_large`: the maximum size."},
+        "limit_events": {
+            "type": "integer",
+            "description": "For `payload_too_large`: the maximum number of events in a batch.",
+        },
     },
 }
 
-IDEMPOTENCY_KEY = "Names the request: 1 to 255 visible ASCII characters, bare or as a quoted string."
+IDEMPOTENCY_KEY = "Makes the request safe to retry. Use 1 to 255 visible ASCII characters, optionally in quotes."
 
 REPLAY = {
     "Relay-Idempotent-Replay": {
-        "description": "`true` where an earlier request of the same name is answered again.",
+        "description": "`true` if this is the stored response to an earlier request with the same idempotency key.",
         "schema": {"type": "string", "const": "true"},
     }
 }
 
 RETRY_AFTER = {"Retry-After": {"description": "Seconds to wait.", "schema": {"type": "integer", "minimum": 1}}}
 
-_CHALLENGE = {"WWW-Authenticate": {"description": "What to bring instead (RFC 6750, 3).", "schema": {"type": "string"}}}
+_CHALLENGE = {
+    "WWW-Authenticate": {
+        "description": "The required authentication (RFC 6750, section 3).",
+        "schema": {"type": "string"},
+    }
+}
 
 _HEADERS = {401: _CHALLENGE, 403: _CHALLENGE, 503: RETRY_AFTER}
 
-_EVERYWHERE = (
+_COMMON = (
     ErrorCode.DATABASE_UNAVAILABLE,
     ErrorCode.CREDENTIAL_MISSING,
     ErrorCode.CREDENTIAL_INVALID,
@@ -66,33 +71,33 @@ _EVERYWHERE = (
     ErrorCode.SCOPE_MISSING,
 )
 
-_SAID: dict[ErrorCode, tuple[str, dict[str, Any]]] = {
-    ErrorCode.MALFORMED: ("the body is no JSON: trailing characters (byte 17)", {}),
-    ErrorCode.BAD_CURSOR: ("the cursor is not from this list; start again without one", {}),
+_EXAMPLES: dict[ErrorCode, tuple[str, dict[str, Any]]] = {
+    ErrorCode.MALFORMED: ("The body is not valid JSON: trailing characters (byte 17).", {}),
+    ErrorCode.BAD_CURSOR: ("The cursor does not belong to this list. Start again without a cursor.", {}),
     ErrorCode.BAD_FILTER: ("state: Input should be 'open' or 'closed'", {}),
-    ErrorCode.SCOPE_MISSING: ("the credential lacks the scope admin", {"scope": "admin"}),
-    ErrorCode.NOT_FOUND: ("there is no receipt of that id", {}),
+    ErrorCode.SCOPE_MISSING: ("The credential does not have the admin scope.", {"scope": "admin"}),
+    ErrorCode.NOT_FOUND: ("No receipt with that id exists.", {}),
     ErrorCode.INVALID: (
         "/burst: Input should be greater than or equal to 1",
         {"errors": [{"pointer": "/burst", "detail": "Input should be greater than or equal to 1"}]},
     ),
     ErrorCode.SCHEMA_VIOLATION: (
-        'the payload does not fit invoice.paid/v3: "amount" is a required property',
+        'The payload does not match invoice.paid/v3: "amount" is a required property',
         {"errors": [{"pointer": "", "detail": '"amount" is a required property'}]},
     ),
     ErrorCode.URL_REFUSED: ("127.0.0.1 is a loopback address", {"reason": "loopback"}),
-    ErrorCode.PAYLOAD_TOO_LARGE: ("the body may have at most 1048576 bytes", {"limit_bytes": 1_048_576}),
-    ErrorCode.DATABASE_UNAVAILABLE: ("the database did not answer; try again in a moment", {}),
+    ErrorCode.PAYLOAD_TOO_LARGE: ("The body can be at most 1048576 bytes.", {"limit_bytes": 1_048_576}),
+    ErrorCode.DATABASE_UNAVAILABLE: ("The database did not respond. Try again shortly.", {}),
 }
 
 
 def problems(*codes: ErrorCode) -> Responses:
-    """The responses of a route that refuses with these codes, beside those that every route under `/v1` may give."""
-    return problems_at_root(*codes, *_EVERYWHERE)
+    """Return the responses for these error codes and those that every route under `/v1` can return."""
+    return problems_at_root(*codes, *_COMMON)
 
 
 def problems_at_root(*codes: ErrorCode) -> Responses:
-    """The responses of a route at the root, which refuses with these codes and needs no credential."""
+    """Return the responses for exactly these error codes."""
     by_status: dict[int, list[ErrorCode]] = {}
     for code in codes:
         same = by_status.setdefault(ERRORS[code].status, [])
@@ -108,10 +113,6 @@ def problems_at_root(*codes: ErrorCode) -> Responses:
     }
 
 
-LISTED = (ErrorCode.BAD_FILTER, ErrorCode.BAD_CURSOR)
-"""What every list refuses with."""
-
-
 def _example(code: ErrorCode) -> dict[str, Any]:
-    detail, extra = _SAID.get(code, (ERRORS[code].meaning, {}))
+    detail, extra = _EXAMPLES.get(code, (ERRORS[code].meaning, {}))
     return {"summary": ERRORS[code].title, "value": Problem(code, detail, extra).document()}

@@ -1,1 +1,5 @@
-"""The `/v1` API, with one package per resource."""
+"""The routes under `/v1`."""
+
+from relay.api.v1 import credentials, endpoints, receipts, schemas, signals
+
+ROUTERS = (endpoints.router, receipts.router, signals.router, schemas.router, credentials.router)

@@ -1,0 +1,128 @@
+"""Declare API operations, and parse the parameters that they share."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from functools import partial
+from typing import Annotated, Any, TypeVar
+from uuid import UUID
+
+from fastapi import APIRouter, Depends, Path, Query, Request, Response
+from fastapi.datastructures import Default
+from fastapi.responses import JSONResponse
+from fastapi.routing import APIRoute
+from pydantic.config import JsonDict
+from starlette.routing import compile_path
+
+from relay.api.json_route import JsonRoute
+from relay.api.openapi.problems import Responses, problems
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.services.context import Client
+from relay.services.fields import (
+    EXAMPLE_DELIVERY,
+    EXAMPLE_ENDPOINT,
+    EXAMPLE_KEY,
+    EXAMPLE_RECEIPT,
+    EXAMPLE_SOURCE,
+    PageQuery,
+    id_schema,
+)
+from relay.services.parsing import parse_delivery_id, parse_id, parse_tenant_id
+from relay.web.problems import ErrorCode
+from relay.web.queries import require_known
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+CALLER = "relay.caller"
+"""The key of the authenticated caller in the ASGI scope."""
+
+READ_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
+
+BODY_ERRORS = (
+    ErrorCode.MALFORMED,
+    ErrorCode.BODY_TIMEOUT,
+    ErrorCode.OVERLOADED,
+    ErrorCode.PAYLOAD_TOO_LARGE,
+    ErrorCode.CONTENT_TYPE,
+)
+LIST_ERRORS = (ErrorCode.BAD_FILTER, ErrorCode.BAD_CURSOR)
+
+
+class Router:
+    """A group of operations under `/v1` that share an OpenAPI tag."""
+
+    def __init__(self, tag: str) -> None:
+        self._router = APIRouter(prefix="/v1", tags=[tag])
+        self.routes = self._router.routes
+        self.scopes: list[tuple[re.Pattern[str], str, Scope]] = []
+
+    def operation(
+        self,
+        operation_id: str,
+        request_line: str,
+        scope: Scope,
+        *errors: ErrorCode,
+        status: int = 200,
+        responses: Responses | None = None,
+        route_class: type[APIRoute] = JsonRoute,
+        raw: bool = False,
+    ) -> Callable[[F], F]:
+        """Register a handler. The first sentence of its docstring is the summary, and the rest is the description.
+
+        `operation_id` is part of the released interface. Pass the use case's `scope`, so that a request without it is
+        rejected before its body is read. If `errors` includes `bad_filter`, unknown query parameters are rejected.
+        `raw` means that `responses` describes the content type.
+        """
+        method, path = request_line.split()
+        if method not in READ_METHODS:
+            errors = (*errors, ErrorCode.JOURNAL_QUORUM)
+        self.scopes.append((compile_path(self._router.prefix + path)[0], method, scope))
+
+        def register(handler: F) -> F:
+            self._router.add_api_route(
+                path,
+                handler,
+                methods=[method],
+                operation_id=operation_id,
+                status_code=status,
+                responses={**(responses or {}), **problems(*errors)},
+                dependencies=[Depends(_reject_unknown_parameters)] if ErrorCode.BAD_FILTER in errors else [],
+                response_class=Response if raw else Default(JSONResponse),
+                route_class_override=route_class,
+            )
+            return handler
+
+        return register
+
+
+async def _reject_unknown_parameters(request: Request) -> None:
+    operation = request.app.openapi()["paths"][request.scope["route"].path_format][request.method.lower()]
+    known = [each["name"] for each in operation.get("parameters", ()) if each["in"] == "query"]
+    given = (name for name, _ in request.query_params.multi_items())
+    require_known(given, known, none="This operation takes no query parameters. Use the request body.")
+
+
+async def _client(request: Request) -> Client:
+    return Client(request.app.state.deps, request.scope[CALLER], request.headers.get("relay-tenant"))
+
+
+def _path_id(resource: str, schema: JsonDict, parse: Callable[[str], object]) -> object:
+    # `parse` validates the id instead of FastAPI, so that a malformed id returns 404.
+    parameter = Path(alias="id", description=f"The {resource}'s id.", json_schema_extra=schema)
+
+    async def dependency(text: str = parameter) -> object:
+        return parse(text)
+
+    return Depends(dependency)
+
+
+ApiClient = Annotated[Client, Depends(_client)]
+PageParams = Annotated[PageQuery, Query()]
+EndpointId = Annotated[UUID, _path_id("endpoint", id_schema(EXAMPLE_ENDPOINT), partial(parse_id, ids.ENDPOINT))]
+ReceiptId = Annotated[UUID, _path_id("receipt", id_schema(EXAMPLE_RECEIPT), partial(parse_id, ids.RECEIPT))]
+DeliveryId = Annotated[UUID, _path_id("delivery", id_schema(EXAMPLE_DELIVERY), parse_delivery_id)]
+KeyId = Annotated[UUID, _path_id("key", id_schema(EXAMPLE_KEY), partial(parse_id, ids.KEY))]
+SourceId = Annotated[UUID, _path_id("source", id_schema(EXAMPLE_SOURCE), partial(parse_id, ids.SOURCE))]
+TenantInPath = Annotated[str, _path_id("tenant", {"examples": ["acct_acme"]}, parse_tenant_id)]

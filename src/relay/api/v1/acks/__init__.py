@@ -1,1 +1,0 @@
-"""The route that receivers call to acknowledge deliveries."""

@@ -1,0 +1,143 @@
+"""Routes for sources, API keys, tenants and the audit log."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from fastapi import Query, Response
+
+from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, KeyId, PageParams, Router, SourceId, TenantInPath
+from relay.services import audit
+from relay.services.audit import AuditPage, AuditQuery
+from relay.services.credentials import keys, sources, tenants
+from relay.services.credentials.models import (
+    KeyCreated,
+    KeyNew,
+    KeyPage,
+    SourceChange,
+    SourceChanged,
+    SourceCreated,
+    SourceNew,
+    SourcePage,
+    SourceRotated,
+    TenantChange,
+    TenantNew,
+    TenantPage,
+    TenantShown,
+)
+from relay.web.problems import ErrorCode
+
+router = Router("credentials")
+
+_ERRORS = (*BODY_ERRORS, ErrorCode.INVALID)
+
+
+@router.operation(
+    "create_source", "POST /sources", sources.create_source.scope, *_ERRORS, ErrorCode.FIRST_KEY, status=201
+)
+async def create_source(client: ApiClient, body: SourceNew, response: Response) -> SourceCreated:
+    """Create a source. The response includes its secret, which is not shown again.
+
+    Depending on `auth`, the secret is a bearer token, a signing key or both. If it is both, create a key for the source
+    to use as the bearer token. The secret is then used only for signing.
+    """
+    source = await sources.create_source(client, body)
+    response.headers["location"] = f"/v1/sources/{source.id}"
+    return source
+
+
+@router.operation("list_sources", "GET /sources", sources.list_sources.scope, *LIST_ERRORS)
+async def list_sources(client: ApiClient, params: PageParams) -> SourcePage:
+    """List sources, newest first."""
+    return await sources.list_sources(client, params)
+
+
+@router.operation("change_source", "PATCH /sources/{id}", sources.change_source.scope, ErrorCode.NOT_FOUND, *_ERRORS)
+async def change_source(client: ApiClient, source_id: SourceId, body: SourceChange) -> SourceChanged:
+    """Update how a source authenticates. The change applies to its next request.
+
+    Adding `bearer` or `hmac` generates a new secret, which is shown only in this response. The previous secret stops
+    working immediately.
+    """
+    return await sources.change_source(client, source_id, body)
+
+
+@router.operation(
+    "rotate_source",
+    "POST /sources/{id}/rotate",
+    sources.rotate_source.scope,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.INVALID,
+    ErrorCode.OVERLOADED,
+)
+async def rotate_source(client: ApiClient, source_id: SourceId) -> SourceRotated:
+    """Rotate a source's secret. Both secrets work until the old one expires. A source has at most two secrets."""
+    return await sources.rotate_source(client, source_id)
+
+
+@router.operation("remove_source", "DELETE /sources/{id}", sources.remove_source.scope, ErrorCode.NOT_FOUND, status=204)
+async def remove_source(client: ApiClient, source_id: SourceId) -> Response:
+    """Remove a source and its keys. Its next request is rejected. Events that it already sent are kept."""
+    await sources.remove_source(client, source_id)
+    return Response(status_code=204)
+
+
+@router.operation("create_key", "POST /keys", keys.create_key.scope, *_ERRORS, ErrorCode.FIRST_KEY, status=201)
+async def create_key(client: ApiClient, body: KeyNew, response: Response) -> KeyCreated:
+    """Create an API key. Its secret is shown only in this response. Creating the first key ends anonymous access."""
+    key = await keys.create_key(client, body)
+    response.headers["location"] = f"/v1/keys/{key.id}"
+    return key
+
+
+@router.operation("list_keys", "GET /keys", keys.list_keys.scope, *LIST_ERRORS)
+async def list_keys(client: ApiClient, params: PageParams) -> KeyPage:
+    """List API keys, newest first."""
+    return await keys.list_keys(client, params)
+
+
+@router.operation(
+    "revoke_key", "DELETE /keys/{id}", keys.revoke_key.scope, ErrorCode.NOT_FOUND, ErrorCode.LAST_KEY, status=204
+)
+async def revoke_key(client: ApiClient, key_id: KeyId) -> Response:
+    """Revoke an API key. Its next request is rejected. Events that it already sent are kept."""
+    await keys.revoke_key(client, key_id)
+    return Response(status_code=204)
+
+
+@router.operation("create_tenant", "POST /tenants", tenants.create_tenant.scope, *_ERRORS, status=201)
+async def create_tenant(client: ApiClient, body: TenantNew) -> TenantShown:
+    """Create a tenant. To create keys for it, pass its id as `tenant`."""
+    return await tenants.create_tenant(client, body)
+
+
+@router.operation("list_tenants", "GET /tenants", tenants.list_tenants.scope, *LIST_ERRORS)
+async def list_tenants(client: ApiClient, params: PageParams) -> TenantPage:
+    """List tenants, ordered by id. Unless you are an operator, you see only your own tenant."""
+    return await tenants.list_tenants(client, params)
+
+
+@router.operation("change_tenant", "PATCH /tenants/{id}", tenants.change_tenant.scope, ErrorCode.NOT_FOUND, *_ERRORS)
+async def change_tenant(client: ApiClient, tenant: TenantInPath, body: TenantChange) -> TenantShown:
+    """Update a tenant. Omitted fields keep their values."""
+    return await tenants.change_tenant(client, tenant, body)
+
+
+@router.operation(
+    "remove_tenant",
+    "DELETE /tenants/{id}",
+    tenants.remove_tenant.scope,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.TENANT_IN_USE,
+    status=204,
+)
+async def remove_tenant(client: ApiClient, tenant: TenantInPath) -> Response:
+    """Remove a tenant. It must have no endpoints, sources or keys. Its events expire as usual."""
+    await tenants.remove_tenant(client, tenant)
+    return Response(status_code=204)
+
+
+@router.operation("list_audit", "GET /audit", audit.list_audit.scope, *LIST_ERRORS)
+async def list_audit(client: ApiClient, params: Annotated[AuditQuery, Query()]) -> AuditPage:
+    """List audit log entries, newest first. Entries are never changed or removed, and contain no secrets."""
+    return await audit.list_audit(client, params)

@@ -1,1 +1,0 @@
-"""Routes for API keys, sources and tenants."""

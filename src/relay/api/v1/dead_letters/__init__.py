@@ -1,1 +1,0 @@
-"""Routes that list, re-drive and discard dead letters."""

@@ -1,1 +1,0 @@
-"""Routes that report the health of endpoints."""

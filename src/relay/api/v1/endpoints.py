@@ -1,0 +1,203 @@
+"""Routes for endpoints, with `ETag` and `If-Match` support (RFC 9110, sections 8.8.3 and 13.1.1)."""
+
+from __future__ import annotations
+
+import re
+from typing import Annotated, TypeVar
+
+from fastapi import Depends, Header, Query, Request, Response
+from starlette.background import BackgroundTask
+
+from relay.api.openapi.ingest import ACCEPTED
+from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, EndpointId, Router
+from relay.services import ingest
+from relay.services.endpoints import health, service
+from relay.services.endpoints.health import EndpointHealthPage, EndpointHealthShown
+from relay.services.endpoints.models import (
+    EndpointChange,
+    EndpointCreated,
+    EndpointNew,
+    EndpointPage,
+    EndpointShown,
+    SecretGiven,
+    SecretRotated,
+)
+from relay.services.endpoints.service import DeliveryQuery, EndpointQuery, Versioned
+from relay.services.receipts.models import DeliveryPage
+from relay.web.problems import ErrorCode
+
+T = TypeVar("T")
+
+router = Router("endpoints")
+
+_ETAG = re.compile(r'"([1-9][0-9]{0,18})"')
+_ETAG_HELP = "The value for `If-Match`. It changes whenever the configuration, state or secret changes."
+_WITH_ETAG = {"headers": {"ETag": {"description": _ETAG_HELP, "schema": {"type": "string"}}}}
+_IF_MATCH_HELP = "The endpoint's `ETag`, with its quotes. The request fails if the endpoint has changed since."
+
+_CHANGE_ERRORS = (ErrorCode.NOT_FOUND, ErrorCode.PRECONDITION_FAILED, *BODY_ERRORS, ErrorCode.INVALID)
+_NO_SECRET = SecretGiven()
+
+
+async def _revisions(
+    request: Request,
+    _: Annotated[str | None, Header(alias="If-Match", description=_IF_MATCH_HELP, examples=['"1"'])] = None,
+) -> frozenset[int] | None:
+    """Return the revisions in `If-Match`, or None for any revision. A malformed tag matches nothing."""
+    # The parameter only documents the header, because it holds just the first of several lines.
+    tags = [each.strip() for line in request.headers.getlist("if-match") for each in line.split(",")]
+    if tags in ([], ["*"]):
+        return None
+    return frozenset(int(found[1]) for found in map(_ETAG.fullmatch, tags) if found)
+
+
+IfMatch = Annotated[frozenset[int] | None, Depends(_revisions)]
+
+
+def _with_etag(response: Response, result: Versioned[T]) -> T:
+    response.headers["etag"] = f'"{result.revision}"'
+    return result.value
+
+
+@router.operation(
+    "create_endpoint",
+    "POST /endpoints",
+    service.create_endpoint.scope,
+    *BODY_ERRORS,
+    ErrorCode.INVALID,
+    ErrorCode.URL_REFUSED,
+    status=201,
+    responses={201: _WITH_ETAG},
+)
+async def create_endpoint(client: ApiClient, body: EndpointNew, response: Response) -> EndpointCreated:
+    """Create an endpoint. The response includes its secret, which is not shown again."""
+    result = await service.create_endpoint(client, body)
+    response.headers["location"] = f"/v1/endpoints/{result.value.id}"
+    return _with_etag(response, result)
+
+
+@router.operation("list_endpoints", "GET /endpoints", service.list_endpoints.scope, *LIST_ERRORS)
+async def list_endpoints(client: ApiClient, params: Annotated[EndpointQuery, Query()]) -> EndpointPage:
+    """List endpoints, newest first."""
+    return await service.list_endpoints(client, params)
+
+
+@router.operation(
+    "get_endpoint", "GET /endpoints/{id}", service.get_endpoint.scope, ErrorCode.NOT_FOUND, responses={200: _WITH_ETAG}
+)
+async def get_endpoint(client: ApiClient, endpoint_id: EndpointId, response: Response) -> EndpointShown:
+    """Retrieve an endpoint."""
+    return _with_etag(response, await service.get_endpoint(client, endpoint_id))
+
+
+@router.operation(
+    "list_deliveries",
+    "GET /endpoints/{id}/deliveries",
+    service.list_deliveries.scope,
+    ErrorCode.NOT_FOUND,
+    *LIST_ERRORS,
+)
+async def list_deliveries(
+    client: ApiClient, endpoint_id: EndpointId, params: Annotated[DeliveryQuery, Query()]
+) -> DeliveryPage:
+    """List an endpoint's deliveries, newest first."""
+    return await service.list_deliveries(client, endpoint_id, params)
+
+
+@router.operation(
+    "change_endpoint",
+    "PATCH /endpoints/{id}",
+    service.change_endpoint.scope,
+    *_CHANGE_ERRORS,
+    ErrorCode.URL_REFUSED,
+    responses={200: _WITH_ETAG},
+)
+async def change_endpoint(
+    client: ApiClient, endpoint_id: EndpointId, body: EndpointChange, revisions: IfMatch, response: Response
+) -> EndpointShown:
+    """Update an endpoint. Omitted fields keep their values."""
+    return _with_etag(response, await service.change_endpoint(client, endpoint_id, body, revisions))
+
+
+@router.operation(
+    "remove_endpoint", "DELETE /endpoints/{id}", service.remove_endpoint.scope, ErrorCode.NOT_FOUND, status=204
+)
+async def remove_endpoint(client: ApiClient, endpoint_id: EndpointId) -> Response:
+    """Remove an endpoint. Its pending deliveries become dead letters with the reason `endpoint_removed`."""
+    return Response(status_code=204, background=BackgroundTask(await service.remove_endpoint(client, endpoint_id)))
+
+
+@router.operation(
+    "pause_endpoint",
+    "POST /endpoints/{id}/pause",
+    service.pause_endpoint.scope,
+    ErrorCode.NOT_FOUND,
+    responses={200: _WITH_ETAG},
+)
+async def pause_endpoint(client: ApiClient, endpoint_id: EndpointId, response: Response) -> EndpointShown:
+    """Pause an endpoint. New events still match it, but its deliveries are on hold until you resume it.
+
+    An endpoint that was disabled after it returned 410 (for chats: 401, 403 or 404) stays disabled.
+    """
+    return _with_etag(response, await service.pause_endpoint(client, endpoint_id))
+
+
+@router.operation(
+    "resume_endpoint",
+    "POST /endpoints/{id}/resume",
+    service.resume_endpoint.scope,
+    ErrorCode.NOT_FOUND,
+    responses={200: _WITH_ETAG},
+)
+async def resume_endpoint(client: ApiClient, endpoint_id: EndpointId, response: Response) -> EndpointShown:
+    """Resume a paused or disabled endpoint."""
+    return _with_etag(response, await service.resume_endpoint(client, endpoint_id))
+
+
+@router.operation(
+    "send_test_event",
+    "POST /endpoints/{id}/test",
+    ingest.send_test_event.scope,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.OVERLOADED,
+    ErrorCode.DRAINING,
+    status=202,
+    raw=True,
+    responses={
+        202: {"description": "The test event is durably stored.", "content": {"application/json": {"schema": ACCEPTED}}}
+    },
+)
+async def send_test_event(client: ApiClient, endpoint_id: EndpointId) -> Response:
+    """Send a test event to an endpoint. Only this endpoint gets the `relay.test` event, whatever it subscribes to."""
+    return Response((await ingest.send_test_event(client, endpoint_id)).body, 202, media_type="application/json")
+
+
+@router.operation(
+    "rotate_secret",
+    "POST /endpoints/{id}/rotate-secret",
+    service.rotate_secret.scope,
+    *_CHANGE_ERRORS,
+    responses={200: _WITH_ETAG},
+)
+async def rotate_secret(
+    client: ApiClient, endpoint_id: EndpointId, revisions: IfMatch, response: Response, body: SecretGiven = _NO_SECRET
+) -> SecretRotated:
+    """Rotate an endpoint's secret. Requests are signed with both secrets until the old one expires.
+
+    For a chat endpoint, send the new token. It replaces the old token immediately.
+    """
+    return _with_etag(response, await service.rotate_secret(client, endpoint_id, body, revisions))
+
+
+@router.operation("list_endpoint_health", "GET /endpoint-health", health.list_endpoint_health.scope, *LIST_ERRORS)
+async def list_endpoint_health(client: ApiClient, params: Annotated[EndpointQuery, Query()]) -> EndpointHealthPage:
+    """List the health of endpoints, newest first. Pages match those of `GET /v1/endpoints`."""
+    return await health.list_endpoint_health(client, params)
+
+
+@router.operation(
+    "get_endpoint_health", "GET /endpoints/{id}/health", health.get_endpoint_health.scope, ErrorCode.NOT_FOUND
+)
+async def get_endpoint_health(client: ApiClient, endpoint_id: EndpointId) -> EndpointHealthShown:
+    """Retrieve an endpoint's health. Includes its circuit breaker, rate limit, recent attempts and failure causes."""
+    return await health.get_endpoint_health(client, endpoint_id)

@@ -1,1 +1,0 @@
-"""Routes that manage endpoints."""

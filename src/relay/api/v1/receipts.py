@@ -1,0 +1,250 @@
+"""Routes for receipts, deliveries and dead letters."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Annotated
+
+from fastapi import Depends, Header, Query, Request, Response
+from pydantic import BaseModel
+
+from relay.api.json_route import FilterRoute
+from relay.api.openapi.problems import IDEMPOTENCY_KEY, REPLAY, Responses
+from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, DeliveryId, F, PageParams, ReceiptId, Router
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.services.dead_letters import redrive
+from relay.services.dead_letters import service as dead_letters
+from relay.services.dead_letters.models import (
+    DeadGroupPage,
+    DeadLetterPage,
+    DeadLetterQuery,
+    DeadLettersCounted,
+    DeadLettersWanted,
+)
+from relay.services.fields import Idempotent, M
+from relay.services.receipts import service
+from relay.services.receipts.models import (
+    AckGiven,
+    AckShown,
+    DeliveryDetail,
+    DeliveryListed,
+    ReceiptPage,
+    ReceiptRedriven,
+    ReceiptShown,
+    ReceiptToRedrive,
+)
+from relay.services.receipts.service import ReceiptQuery
+from relay.store.dead_letters.idempotency import RequestKey
+from relay.web.problems import ErrorCode
+
+router = Router("receipts")
+
+LONGEST_WAIT_SECONDS = 60
+
+Timeout = Annotated[
+    float,
+    Query(
+        ge=0,
+        le=LONGEST_WAIT_SECONDS,
+        allow_inf_nan=False,
+        description="Maximum time to wait, in seconds.",
+        json_schema_extra={"example": 5},
+    ),
+]
+
+# The sender chose the payload's content type, so browsers must not execute it.
+_SANDBOX = {"x-content-type-options": "nosniff", "content-security-policy": "default-src 'none'; sandbox"}
+
+# `bad_filter` also rejects a filter in the query string. Ignoring one would select every dead letter.
+_REDRIVE_ERRORS = (ErrorCode.MALFORMED, ErrorCode.BAD_FILTER, ErrorCode.IDEMPOTENCY_KEY_REUSED)
+_ALL_ENDPOINTS = ReceiptToRedrive()
+
+
+@router.operation("list_receipts", "GET /receipts", service.list_receipts.scope, *LIST_ERRORS)
+async def list_receipts(client: ApiClient, params: Annotated[ReceiptQuery, Query()]) -> ReceiptPage:
+    """List receipts, newest first. Each includes up to 100 deliveries, and `delivery_count` has the total.
+
+    With a selective filter, a page can be short or empty even though more follow. Continue until `next_cursor` is null.
+    """
+    return await service.list_receipts(client, params)
+
+
+@router.operation("get_receipt", "GET /receipts/{id}", service.get_receipt.scope, ErrorCode.NOT_FOUND)
+async def get_receipt(client: ApiClient, receipt_id: ReceiptId) -> ReceiptShown:
+    """Retrieve an event's receipt."""
+    return await service.get_receipt(client, receipt_id)
+
+
+@router.operation(
+    "wait_for_receipt",
+    "GET /receipts/{id}/wait",
+    service.wait_for_receipt.scope,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.BAD_FILTER,
+    ErrorCode.OVERLOADED,
+)
+async def wait_for_receipt(
+    client: ApiClient, request: Request, receipt_id: ReceiptId, timeout: Timeout = 30.0
+) -> ReceiptShown:
+    """Wait until a receipt closes. If it is still open after `timeout`, the response has its current state."""
+
+    async def until_disconnected() -> None:
+        while (await request.receive())["type"] != "http.disconnect":
+            pass
+
+    return await service.wait_for_receipt(client, receipt_id, timeout, until_disconnected)
+
+
+@router.operation(
+    "get_payload",
+    "GET /receipts/{id}/payload",
+    service.get_payload.scope,
+    ErrorCode.NOT_FOUND,
+    raw=True,
+    responses={
+        200: {"description": "The original payload.", "content": {"*/*": {"example": '{"type":"invoice.paid"}'}}}
+    },
+)
+async def get_payload(client: ApiClient, receipt_id: ReceiptId) -> Response:
+    """Download an event's payload. The bytes and the content type are exactly as they were sent."""
+    payload = await service.get_payload(client, receipt_id)
+    file = f'attachment; filename="{ids.write(ids.RECEIPT, receipt_id)}"'
+    return Response(
+        payload.body, headers={"content-type": payload.content_type, "content-disposition": file, **_SANDBOX}
+    )
+
+
+@router.operation("get_delivery", "GET /deliveries/{id}", service.get_delivery.scope, ErrorCode.NOT_FOUND)
+async def get_delivery(client: ApiClient, delivery_id: DeliveryId) -> DeliveryDetail:
+    """Retrieve a delivery and its attempts."""
+    return await service.get_delivery(client, delivery_id)
+
+
+@router.operation(
+    "acknowledge",
+    "POST /receipts/{id}/acks",
+    service.acknowledge.scope,
+    *BODY_ERRORS,
+    ErrorCode.BAD_FILTER,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.INVALID,
+)
+async def acknowledge(client: ApiClient, receipt_id: ReceiptId, body: AckGiven) -> AckShown:
+    """Acknowledge a delivery. This confirms that the endpoint has processed the event.
+
+    You can acknowledge at any time: before you respond to the delivery, while a retry is pending, or after it became a
+    dead letter.
+    """
+    return await service.acknowledge(client, receipt_id, body)
+
+
+@router.operation("list_dead_letters", "GET /dead-letters", dead_letters.list_dead_letters.scope, *LIST_ERRORS)
+async def list_dead_letters(client: ApiClient, params: Annotated[DeadLetterQuery, Query()]) -> DeadLetterPage:
+    """List dead letters, newest first. Events that matched no endpoint have the reason `no_route`."""
+    return await dead_letters.list_dead_letters(client, params)
+
+
+@router.operation("group_dead_letters", "GET /dead-letters/groups", dead_letters.group_dead_letters.scope, *LIST_ERRORS)
+async def group_dead_letters(client: ApiClient, params: PageParams) -> DeadGroupPage:
+    """Count dead letters by endpoint and reason. Each page counts at most 10,000 dead letters in total."""
+    return await dead_letters.group_dead_letters(client, params)
+
+
+async def _idempotency_key(
+    request: Request,
+    _: Annotated[
+        str | None, Header(alias="Idempotency-Key", description=IDEMPOTENCY_KEY, examples=["redrive-of-monday"])
+    ] = None,
+) -> RequestKey | None:
+    # As in ingest, a repeated header is joined into one value, which is then rejected.
+    lines = request.headers.getlist("idempotency-key")
+    if not lines:
+        return None
+    # `JsonRoute` sets `_body` only for operations that take one.
+    body: bytes = getattr(request, "_body", b"")
+    return redrive.request_key(", ".join(lines), request.method.encode(), request.url.path.encode(), body)
+
+
+IdempotencyKey = Annotated[RequestKey | None, Depends(_idempotency_key)]
+
+
+def _redrive_operation(
+    operation_id: str, path: str, scope: Scope, model: type[BaseModel], *errors: ErrorCode
+) -> Callable[[F], F]:
+    responses: Responses = {202: {"model": model, "headers": REPLAY}}
+    return router.operation(
+        operation_id,
+        f"POST {path}",
+        scope,
+        *_REDRIVE_ERRORS,
+        *errors,
+        status=202,
+        responses=responses,
+        route_class=FilterRoute,
+    )
+
+
+def _accepted(result: Idempotent[M]) -> Response:
+    return Response(
+        result.body, 202, {"relay-idempotent-replay": "true"} if result.replayed else {}, "application/json"
+    )
+
+
+@_redrive_operation(
+    "redrive_receipt",
+    "/receipts/{id}/redrive",
+    redrive.redrive_receipt.scope,
+    ReceiptRedriven,
+    *BODY_ERRORS,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.NOT_REDRIVABLE,
+)
+async def redrive_receipt(
+    client: ApiClient, receipt_id: ReceiptId, key: IdempotencyKey, body: ReceiptToRedrive = _ALL_ENDPOINTS
+) -> Response:
+    """Retry an event's unacknowledged deliveries. Dead letters, including discarded ones, are queued again, and pending
+    retries become due immediately. Deliveries in flight are not affected. An event that matched no endpoint is routed
+    again, either to all current subscribers or only to `consumer`.
+    """
+    return _accepted(await redrive.redrive_receipt(client, receipt_id, body, key))
+
+
+@_redrive_operation(
+    "redrive_delivery",
+    "/deliveries/{id}/redrive",
+    redrive.redrive_delivery.scope,
+    DeliveryListed,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.NOT_REDRIVABLE,
+)
+async def redrive_delivery(client: ApiClient, delivery_id: DeliveryId, key: IdempotencyKey) -> Response:
+    """Send a delivery again, even if it succeeded. It keeps its id, and its generation increases by one."""
+    return _accepted(await redrive.redrive_delivery(client, delivery_id, key))
+
+
+# The bulk operations require a body, so that a lost body does not select every dead letter.
+@_redrive_operation(
+    "redrive_dead_letters",
+    "/dead-letters/redrive",
+    redrive.redrive_dead_letters.scope,
+    DeadLettersCounted,
+    *BODY_ERRORS,
+    ErrorCode.BAD_CURSOR,
+)
+async def redrive_dead_letters(client: ApiClient, key: IdempotencyKey, body: DeadLettersWanted) -> Response:
+    """Re-drive dead letters, oldest first. Skips removed endpoints and events that still match no endpoint."""
+    return _accepted(await redrive.redrive_dead_letters(client, body, key))
+
+
+@_redrive_operation(
+    "discard_dead_letters",
+    "/dead-letters/discard",
+    redrive.discard_dead_letters.scope,
+    DeadLettersCounted,
+    *BODY_ERRORS,
+    ErrorCode.BAD_CURSOR,
+)
+async def discard_dead_letters(client: ApiClient, key: IdempotencyKey, body: DeadLettersWanted) -> Response:
+    """Discard dead letters, oldest first. A receipt with no other open deliveries closes as `closed_incomplete`."""
+    return _accepted(await redrive.discard_dead_letters(client, body, key))

@@ -1,1 +1,0 @@
-"""Routes for receipts and deliveries."""

@@ -1,0 +1,84 @@
+"""Routes for event types and their JSON Schemas."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from fastapi import Body, Path, Query, Request, Response
+from pydantic.config import JsonDict
+
+from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, PageParams, Router
+from relay.domain.events.routing import LONGEST_TYPE
+from relay.services import schemas
+from relay.services.schemas import EventTypePage, SchemaPage, SchemaQuery, SchemaShown
+from relay.web.problems import ErrorCode
+
+router = Router("schemas")
+
+_MEDIA_TYPE = "application/schema+json"
+_EXAMPLE: JsonDict = {"type": "object", "required": ["invoice"], "properties": {"invoice": {"type": "string"}}}
+_TYPE: JsonDict = {
+    "pattern": r"^[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*$",
+    "maxLength": LONGEST_TYPE,
+    "examples": ["invoice.refunded"],
+}
+_VERSION: JsonDict = {"pattern": "^v[1-9][0-9]{0,8}$", "examples": ["v3"]}
+
+TypeInPath = Annotated[str, Path(alias="type", description="The event type.", json_schema_extra=_TYPE)]
+VersionInPath = Annotated[str, Path(description="The version, such as `v3`.", json_schema_extra=_VERSION)]
+# FastAPI accepts any JSON value here. The service validates the raw bytes.
+SchemaBody = Annotated[object, Body(json_schema_extra={"type": ["object", "boolean"], "examples": [_EXAMPLE]})]
+
+
+@router.operation(
+    "put_schema",
+    "PUT /schemas/{type:path}/{version}",
+    schemas.put_schema.scope,
+    *BODY_ERRORS,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.SCHEMA_EXISTS,
+    ErrorCode.INVALID,
+    status=201,
+    responses={200: {"description": "An identical schema already exists.", "model": SchemaShown}},
+)
+async def put_schema(
+    client: ApiClient,
+    event_type: TypeInPath,
+    version: VersionInPath,
+    _: SchemaBody,
+    request: Request,
+    response: Response,
+) -> SchemaShown:
+    """Create a schema version. Versions are immutable: identical bytes return 200, and others return `schema_exists`.
+
+    Schemas use JSON Schema 2020-12. Events are validated against the newest version for their type, unless the sender
+    selects another with `Relay-Schema`.
+    """
+    saved = await schemas.put_schema(client, event_type, version, await request.body())
+    response.status_code = 201 if saved.is_new else 200
+    return saved.schema
+
+
+@router.operation(
+    "get_schema",
+    "GET /schemas/{type:path}/{version}",
+    schemas.get_schema.scope,
+    ErrorCode.NOT_FOUND,
+    raw=True,
+    responses={200: {"description": "The schema.", "content": {_MEDIA_TYPE: {"schema": {}, "example": _EXAMPLE}}}},
+)
+async def get_schema(client: ApiClient, event_type: TypeInPath, version: VersionInPath) -> Response:
+    """Retrieve a schema exactly as it was stored."""
+    return Response(await schemas.get_schema(client, event_type, version), media_type=_MEDIA_TYPE)
+
+
+@router.operation("list_schemas", "GET /schemas", schemas.list_schemas.scope, *LIST_ERRORS)
+async def list_schemas(client: ApiClient, params: Annotated[SchemaQuery, Query()]) -> SchemaPage:
+    """List schemas, ordered by type and version."""
+    return await schemas.list_schemas(client, params)
+
+
+@router.operation("list_event_types", "GET /event-types", schemas.list_event_types.scope, *LIST_ERRORS)
+async def list_event_types(client: ApiClient, params: PageParams) -> EventTypePage:
+    """List the event types that have schemas."""
+    return await schemas.list_event_types(client, params)

@@ -1,1 +1,0 @@
-"""Routes for event types and their JSON Schemas."""

@@ -1,0 +1,20 @@
+"""The route for a tenant's health signals."""
+
+from __future__ import annotations
+
+from relay.api.routing import ApiClient, Router
+from relay.services.signals import service
+from relay.services.signals.service import SignalsShown
+from relay.web.problems import ErrorCode
+
+router = Router("health")
+
+
+@router.operation("read_signals", "GET /signals", service.read_signals.scope, ErrorCode.BAD_FILTER)
+async def read_signals(client: ApiClient) -> SignalsShown:
+    """Retrieve the three health signals. Includes their normal ranges and related statistics.
+
+    Commit latency covers all tenants, because they share the journal. Everything else covers only your tenant. The
+    response is cached for one second, or longer if it is expensive to compute.
+    """
+    return await service.read_signals(client)

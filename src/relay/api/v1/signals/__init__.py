@@ -1,1 +1,0 @@
-"""The route that reports a tenant's health signals."""

@@ -1,0 +1,115 @@
+"""Read the audit log. Only operators can read another tenant's entries."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from pydantic import BaseModel, Field
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditAction
+from relay.domain.auth.credentials import Scope
+from relay.services.context import Context, query
+from relay.services.fields import (
+    EXAMPLE_ENDPOINT,
+    EntryText,
+    FilterText,
+    PageQuery,
+    Timestamp,
+    TimestampInput,
+    isoformat,
+)
+from relay.services.parsing import bad_filter
+from relay.store.auth.audit import AUDIT_NEWEST, AuditEntry, AuditFilter, AuditPlace
+from relay.web import paging, timestamps
+
+ALL_TENANTS = "*"
+
+_BY_TIME = paging.by_instant(AuditPlace)
+
+
+class AuditChange(BaseModel):
+    """A field that was changed."""
+
+    field: str = Field(examples=["url"])
+    hidden: bool = Field(
+        description="Whether the values were omitted because they may contain a secret.", examples=[True]
+    )
+    old: Any
+    new: Any
+
+
+class AuditShown(BaseModel):
+    """A record of a change, re-drive or discard."""
+
+    id: EntryText
+    at: Timestamp
+    tenant: str = Field(description="The tenant that owns the affected resource.", examples=["acct_acme"])
+    actor: str = Field(description="The credential that made the request.", examples=["key:ops"])
+    actor_tenant: str = Field(description="The tenant that the credential belongs to.", examples=["acct_acme"])
+    action: AuditAction = Field(examples=["endpoint.change"])
+    subject: str | None = Field(
+        description="The id of the affected resource. Null for bulk operations that are not limited to one receipt.",
+        examples=[EXAMPLE_ENDPOINT],
+    )
+    name: str | None = Field(description="The resource's name at the time.", examples=["ledger"])
+    changes: list[AuditChange]
+    details: dict[str, Any] = Field(description="Additional details, such as request parameters and counts.")
+
+    @classmethod
+    def of(cls, entry: AuditEntry) -> AuditShown:
+        return cls(
+            id=ids.write(ids.AUDIT, entry.id),
+            at=timestamps.write(entry.at),
+            tenant=entry.tenant,
+            actor=entry.actor,
+            actor_tenant=entry.actor_tenant,
+            action=entry.action,
+            subject=entry.subject,
+            name=entry.name,
+            changes=[AuditChange(field=c.field, hidden=c.hidden, old=c.old, new=c.new) for c in entry.changes],
+            details=dict(entry.details),
+        )
+
+
+class AuditPage(BaseModel):
+    """A page of audit entries, newest first."""
+
+    data: list[AuditShown]
+    next_cursor: str | None
+
+
+class AuditQuery(PageQuery):
+    """A filter for listing audit entries."""
+
+    actor: FilterText | None = Field(
+        None, description="Filter by credential, such as `key:ops`, `source:billing`, `anonymous` or `local`."
+    )
+    action: AuditAction | None = Field(
+        None, description="Filter by action.", json_schema_extra={"example": "endpoint.change"}
+    )
+    subject: FilterText | None = Field(
+        None, description="Filter by the affected resource, such as an endpoint id or `invoice.paid/v3`."
+    )
+    since: TimestampInput | None = Field(None, description="Only entries at or after this time (RFC 3339).")
+    until: TimestampInput | None = Field(None, description="Only entries before this time (RFC 3339).")
+    tenant: FilterText | None = Field(
+        None, description="Operators only: a current or removed tenant, or `*` for all tenants."
+    )
+
+
+@query(Scope.ADMIN)
+async def list_audit(ctx: Context, params: AuditQuery) -> AuditPage:
+    requested = ctx.resolve_tenant(params.tenant, bad_filter)
+    tenant = None if requested == ALL_TENANTS else requested
+    matching = AuditFilter(
+        actor=params.actor, action=params.action, subject=params.subject, since=params.since, until=params.until
+    )
+    bound_to = (tenant, params.actor, params.action, params.subject, isoformat(params.since), isoformat(params.until))
+    listing = paging.Listing("audit", _BY_TIME, bound_to)
+    before = AUDIT_NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    page = await ctx.deps.audit.list(tenant, matching, before=before, limit=params.limit)
+    return AuditPage(
+        data=[AuditShown.of(entry) for entry in page.items],
+        next_cursor=None if page.next is None else listing.write_cursor(page.next),
+    )

@@ -1,0 +1,182 @@
+"""The rules that apply to every use case: authorization, tenant scoping, audit and the quorum wait.
+
+Callers hold a `Client`, but the body of a use case needs a `Context`. Only the `@query` and `@command` decorators turn
+one into the other, so a function that lacks a decorator cannot be called with a client.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager, nullcontext
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Concatenate, Generic, ParamSpec, TypeVar
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.audit import Author
+from relay.domain.auth.credentials import Scope
+from relay.services.deps import ServiceDeps
+from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
+from relay.store.auth.credentials import Issuer
+from relay.store.db.errors import NoSuchTenant, StoreUnavailable
+from relay.store.db.filters import UnknownConsumer
+from relay.store.db.timelines import noted
+from relay.store.endpoints.config import Endpoints
+from relay.store.journal.schemas import Schemas
+from relay.store.replication.barrier import Barrier
+from relay.web.auth.caller import ELSEWHERE, Caller, require
+from relay.web.problems import ErrorCode, Problem, Refused
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+logger = logging.getLogger(__name__)
+
+UNAVAILABLE = Problem(ErrorCode.DATABASE_UNAVAILABLE, "The database did not respond. Try again shortly.")
+_NO_QUORUM = Problem(ErrorCode.JOURNAL_QUORUM, "The journal has no quorum, so nothing is changed. Try again shortly.")
+_UNCONFIRMED = Problem(
+    ErrorCode.JOURNAL_QUORUM,
+    "The change was made, but too few replicas confirmed it in time, so it may be lost."
+    " Check whether it was applied, and repeat it if not.",
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Client:
+    """An authenticated caller's handle on the services. It is the first argument of every use case.
+
+    `selected_tenant` is the tenant that the caller chose explicitly, as with the `Relay-Tenant` header.
+    """
+
+    deps: ServiceDeps
+    caller: Caller
+    selected_tenant: str | None = None
+
+
+class Context:
+    """One authorized call. Its `endpoints`, `schemas` and `issuer` stores record changes in the audit log."""
+
+    def __init__(self, client: Client) -> None:
+        self.deps = client.deps
+        self.caller = client.caller
+        self.tenant = client.caller.tenant
+        self.is_operator = Scope.OPERATOR in client.caller.scopes
+        self._selected_tenant = client.selected_tenant
+
+    @cached_property
+    def author(self) -> Author:
+        return Author(self.caller.actor, self.caller.actors_tenant, self.new_id())
+
+    @property
+    def endpoints(self) -> Endpoints:
+        return self.deps.endpoints.by(self.author)
+
+    @property
+    def schemas(self) -> Schemas:
+        return self.deps.schemas.by(self.author)
+
+    @property
+    def issuer(self) -> Issuer:
+        return self.deps.issuer.by(self.author)
+
+    def new_id(self) -> UUID:
+        runtime = self.deps.ambient
+        return ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))
+
+    def resolve_tenant(self, requested: str | None, reject: Callable[[str, str], Refused]) -> str:
+        """Return the tenant named in a `tenant` argument, or the caller's own. Only operators may name another.
+
+        Raise `reject(field, detail)` if the caller also selected a different tenant, because one must be a mistake.
+        """
+        if requested is None:
+            return self.tenant
+        if requested != self.tenant:
+            require(self.caller, Scope.OPERATOR)
+        if self._selected_tenant not in (None, requested):
+            raise reject("tenant", "The Relay-Tenant header names a different tenant. Specify only one.")
+        return requested
+
+
+@dataclass(frozen=True, slots=True)
+class UseCase(Generic[P, R]):
+    """A service function together with the scope that it requires. Calling it raises `Refused` on any rejection."""
+
+    scope: Scope
+    waits_for_quorum: bool
+    _run: Callable[Concatenate[Context, P], Awaitable[R]]
+
+    async def __call__(self, client: Client, /, *args: P.args, **kwargs: P.kwargs) -> R:
+        require(client.caller, self.scope)
+        try:
+            async with _confirmed(client.deps.barrier) if self.waits_for_quorum else nullcontext():
+                return await self._run(Context(client), *args, **kwargs)
+        except NoSuchTenant:
+            # The tenant that an operator selected was removed after authentication.
+            raise Refused(ELSEWHERE) from None
+        except StoreUnavailable as error:
+            logger.warning("call_failed", extra={"fields": {"detail": str(error)}})
+            raise Refused(UNAVAILABLE) from None
+
+
+@dataclass(frozen=True, slots=True)
+class _Decorator:
+    scope: Scope
+    waits_for_quorum: bool
+
+    def __call__(self, run: Callable[Concatenate[Context, P], Awaitable[R]]) -> UseCase[P, R]:
+        return UseCase(self.scope, self.waits_for_quorum, run)
+
+
+def query(scope: Scope = Scope.READ) -> _Decorator:
+    """Declare a use case that changes nothing."""
+    return _Decorator(scope, waits_for_quorum=False)
+
+
+def command(scope: Scope = Scope.ADMIN, *, confirms_itself: bool = False) -> _Decorator:
+    """Declare a use case that changes something. It returns only after the quorum has confirmed the change."""
+    return _Decorator(scope, waits_for_quorum=not confirms_itself)
+
+
+def require_quorum(barrier: Barrier) -> None:
+    """Raise `Refused` if the quorum is known to be missing."""
+    if barrier.standbys_needed and barrier.missing is not None:
+        raise Refused(_NO_QUORUM)
+
+
+@asynccontextmanager
+async def _confirmed(barrier: Barrier) -> AsyncIterator[None]:
+    """Wait until the standbys of the server that made the block's changes have confirmed them.
+
+    A primary that was frozen during a failover briefly keeps accepting writes, and an idle connection may lead to it.
+    Those writes are lost, so the confirmation must be for the timeline that they were made on.
+    """
+    if not barrier.standbys_needed:
+        yield
+        return
+    require_quorum(barrier)
+    current = barrier.timeline
+    with noted() as timelines:
+        yield
+        # If two servers took part, it is unknown which of them made the change.
+        if len(timelines) > 1 or not await barrier.confirmed(next(iter(timelines), current)):
+            raise Refused(_UNCONFIRMED)
+
+
+@asynccontextmanager
+async def known_consumer(ctx: Context, consumer: str | None) -> AsyncIterator[None]:
+    """Turn an unknown endpoint name in a filter into a `bad_filter` error that lists some valid names."""
+    try:
+        yield
+    except UnknownConsumer:
+        endpoints = await ctx.endpoints.list(ctx.tenant, limit=_MAX_SUGGESTIONS + 1)
+        names = ", ".join(endpoint.config.name for endpoint in endpoints[:_MAX_SUGGESTIONS]) or "none"
+        more = ", and more at /v1/endpoints" if len(endpoints) > _MAX_SUGGESTIONS else ""
+        name = ascii((consumer or "")[:MAX_ECHOED_CHARACTERS])
+        raise bad_filter(
+            "consumer", f"No current or removed endpoint is named {name}. Endpoints: {names}{more}."
+        ) from None
+
+
+_MAX_SUGGESTIONS = 10

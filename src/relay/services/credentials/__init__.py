@@ -1,0 +1,1 @@
+"""API keys, sources and tenants."""

@@ -1,0 +1,78 @@
+"""Apply a change to keys, sources or tenants, only if the caller's credential is still valid at that moment."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import TypeVar
+
+from relay.domain.auth.credentials import Scope
+from relay.services.context import Context
+from relay.services.parsing import invalid_field
+from relay.store.auth.credentials import (
+    CredentialsChanged,
+    LastKey,
+    NoKeyYet,
+    NotForOneTenant,
+    OperatorsKey,
+    TenantInUse,
+)
+from relay.store.db.errors import NoSuchTenant
+from relay.web.problems import ErrorCode, Problem, Refused, refuse
+
+T = TypeVar("T")
+
+# How often a change is attempted when other processes change credentials first.
+_MAX_ATTEMPTS = 10
+
+# How long a change waits for earlier changes in the same process.
+TURN_SECONDS = 5.0
+
+_BUSY = Problem(ErrorCode.OVERLOADED, "Too many credential changes are in progress. Try again shortly.")
+
+
+async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
+    """Call `change` with the version of the credentials that authorized the caller. Raise `Refused` if it fails."""
+    lock = ctx.deps.prover.register.changing
+    try:
+        async with asyncio.timeout(TURN_SECONDS):
+            await lock.acquire()
+    except TimeoutError:
+        raise Refused(_BUSY) from None
+    try:
+        return await _with_retries(ctx, change)
+    except NoKeyYet:
+        raise refuse(
+            ErrorCode.FIRST_KEY, "No credentials exist yet. First create a key with the admin or operator scope."
+        ) from None
+    except LastKey:
+        detail = "This is the last key that can manage its tenant. First create another admin or operator key."
+        raise refuse(ErrorCode.LAST_KEY, detail) from None
+    except OperatorsKey:
+        detail = "Only an operator can revoke an operator's key."
+        raise refuse(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR)) from None
+    except NotForOneTenant:
+        detail = "Certificate names apply across tenants. With several tenants, only an operator can assign one."
+        raise refuse(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR)) from None
+    except TenantInUse:
+        detail = "You cannot remove the default tenant, or a tenant that still has endpoints, sources or keys."
+        raise refuse(ErrorCode.TENANT_IN_USE, detail) from None
+    except NoSuchTenant:
+        raise invalid_field("tenant", "No tenant with that id exists.") from None
+    finally:
+        lock.release()
+
+
+async def _with_retries(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
+    cache = ctx.deps.prover.register
+    version = ctx.caller.version
+    for _ in range(_MAX_ATTEMPTS):
+        try:
+            return await change(version)
+        except CredentialsChanged:
+            newest = await cache.newest()
+            rejection = cache.still_holds(newest, ctx.caller)
+            if rejection is not None:
+                raise Refused(rejection) from None
+            version = newest.version
+    raise Refused(_BUSY)

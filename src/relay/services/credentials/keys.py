@@ -1,0 +1,61 @@
+"""Manage API keys. You cannot create a key with more permissions than your own."""
+
+from __future__ import annotations
+
+from uuid import UUID
+
+from relay.domain.auth.credentials import SECRET_ENTROPY_BYTES, Scope, new_key_secret
+from relay.services.context import Context, command, query
+from relay.services.credentials.changes import apply_change
+from relay.services.credentials.models import KeyCreated, KeyNew, KeyPage, KeyShown, created_key
+from relay.services.fields import PageQuery
+from relay.services.parsing import invalid_field, not_found
+from relay.store.auth.credentials import NoSuchKey, NoSuchSource, NotProvedByBearer
+from relay.store.db.errors import NameTaken
+from relay.store.endpoints.config import NEWEST
+from relay.web import paging
+from relay.web.auth.caller import require
+
+_LISTING = paging.Listing("keys", paging.BY_ID)
+
+
+@command()
+async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
+    tenant = ctx.resolve_tenant(new.tenant, invalid_field)
+    if Scope.OPERATOR in new.scopes:
+        require(ctx.caller, Scope.OPERATOR)
+    secret = new_key_secret(ctx.deps.ambient.entropy(SECRET_ENTROPY_BYTES))
+    try:
+        key = await apply_change(
+            ctx,
+            lambda seen: ctx.issuer.create_key(
+                tenant, ctx.new_id(), new.name, new.scopes, secret=secret, source=new.source, seen=seen
+            ),
+        )
+    except NameTaken:
+        raise invalid_field("name", "Another key already has this name.") from None
+    except NoSuchSource:
+        raise invalid_field("source", "The tenant has no source with that name.") from None
+    except NotProvedByBearer:
+        raise invalid_field(
+            "source", "That source does not use bearer authentication, so it cannot have keys."
+        ) from None
+    return created_key(key, secret.expose())
+
+
+@query()
+async def list_keys(ctx: Context, params: PageQuery) -> KeyPage:
+    before = NEWEST if params.cursor is None else _LISTING.read_cursor(params.cursor)
+    rows = await ctx.issuer.keys(ctx.tenant, before=before, limit=params.limit + 1)
+    keys, cursor = _LISTING.page(rows, params.limit, lambda key: key.id)
+    return KeyPage(data=[KeyShown.of(key) for key in keys], next_cursor=cursor)
+
+
+@command()
+async def revoke_key(ctx: Context, key_id: UUID) -> None:
+    try:
+        await apply_change(
+            ctx, lambda seen: ctx.issuer.revoke_key(ctx.tenant, key_id, by_operator=ctx.is_operator, seen=seen)
+        )
+    except NoSuchKey:
+        raise not_found("key") from None

@@ -1,0 +1,281 @@
+"""Request and response models for keys, sources and tenants."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any, TypeVar
+
+from pydantic import AfterValidator, BaseModel, Field, field_validator, model_validator
+
+from relay.domain import ids
+from relay.domain.auth.certificate import LONGEST_SUBJECT, read_subject
+from relay.domain.auth.credentials import ADMINISTERING, Proof, Scope
+from relay.domain.auth.source_names import (
+    LONGEST_NAME,
+    SOURCE_NAME,
+    TENANT_ID,
+    check_name,
+    check_source_name,
+    check_tenant_id,
+)
+from relay.services.fields import KeyText, SourceText, Timestamp, reject_null, request_config
+from relay.store.auth.credentials import KeyRow, SourceRow, TenantRow
+from relay.web import timestamps
+
+T = TypeVar("T")
+
+
+def _once_each(values: list[T]) -> list[T]:
+    return list(dict.fromkeys(values))
+
+
+Text = Annotated[str, Field(strict=True)]
+Name = Annotated[Text, Field(min_length=1, max_length=LONGEST_NAME), AfterValidator(check_name)]
+SourceName = Annotated[
+    Text,
+    Field(min_length=1, max_length=LONGEST_NAME),
+    AfterValidator(check_source_name),
+    Field(json_schema_extra={"pattern": f"^{SOURCE_NAME}$", "examples": ["billing"]}),
+]
+TenantId = Annotated[
+    Text,
+    AfterValidator(check_tenant_id),
+    Field(json_schema_extra={"pattern": f"^{TENANT_ID}$", "examples": ["acct_acme"]}),
+]
+Subject = Annotated[Text, Field(min_length=1, max_length=LONGEST_SUBJECT), AfterValidator(read_subject)]
+Scopes = Annotated[list[Scope], Field(min_length=1, max_length=20), AfterValidator(_once_each)]
+Auth = Annotated[list[Proof], Field(min_length=1, max_length=20), AfterValidator(_once_each)]
+
+_WHICH_CERTIFICATE = (
+    "For `mtls`: a name in the client certificate, or `sha256:` followed by the certificate's fingerprint. "
+    "Hostnames are case-insensitive."
+)
+_OF_WHICH_TENANT = "The owning tenant. Defaults to yours. Any other tenant requires the `operator` scope."
+
+
+class KeyNew(BaseModel):
+    """The parameters for creating an API key."""
+
+    model_config = request_config({"name": "on-call", "scopes": ["admin"]})
+
+    name: Name = Field(description="Unique within the tenant. It identifies the key in the audit log.")
+    scopes: Scopes = Field(description="`admin` includes `read` and `ingest`. `operator` is `admin` in every tenant.")
+    source: SourceName | None = Field(
+        None, description="The source that the key authenticates as. If omitted, the key is its own sender."
+    )
+    tenant: TenantId | None = Field(None, description=_OF_WHICH_TENANT)
+
+    @field_validator("source", "tenant", mode="before")
+    @classmethod
+    def _not_null(cls, value: object) -> object:
+        return reject_null(value)
+
+    @model_validator(mode="after")
+    def _check_together(self) -> KeyNew:
+        if self.source is not None and ADMINISTERING & set(self.scopes):
+            raise ValueError(
+                "A source's key can have only the ingest and read scopes. Create a separate key for administration"
+            )
+        return self
+
+
+class KeyShown(BaseModel):
+    """An API key."""
+
+    id: KeyText
+    tenant: str = Field(examples=["acct_default"])
+    name: str = Field(examples=["on-call"])
+    scopes: list[Scope] = Field(examples=[["admin"]])
+    source: str | None
+    created_at: Timestamp
+
+    @classmethod
+    def of(cls, key: KeyRow) -> KeyShown:
+        return cls(**_key(key))
+
+
+class KeyCreated(KeyShown):
+    """A new API key and its secret, which is not shown again."""
+
+    secret: str = Field(examples=["rlk_3Zq0dU7u..."])
+
+
+class KeyPage(BaseModel):
+    """A page of keys, newest first."""
+
+    data: list[KeyShown]
+    next_cursor: str | None
+
+
+class SourceNew(BaseModel):
+    """The parameters for creating a source."""
+
+    model_config = request_config({"name": "billing", "auth": ["hmac"]})
+
+    name: SourceName = Field(description="Unique across all tenants.")
+    auth: Auth = Field(description="The authentication methods. Every request must satisfy all of them.")
+    certificate_subject: Subject | None = Field(None, description=_WHICH_CERTIFICATE)
+    tenant: TenantId | None = Field(None, description=_OF_WHICH_TENANT)
+
+    @field_validator("certificate_subject", "tenant", mode="before")
+    @classmethod
+    def _not_null(cls, value: object) -> object:
+        return reject_null(value)
+
+    @model_validator(mode="after")
+    def _check_together(self) -> SourceNew:
+        if (Proof.MTLS in self.auth) != (self.certificate_subject is not None):
+            raise ValueError("certificate_subject and mtls require each other. Set both or neither")
+        return self
+
+
+class SourceChange(BaseModel):
+    """Changes to how a source authenticates. Omitted fields keep their values."""
+
+    model_config = request_config(
+        {"auth": ["mtls", "hmac"], "certificate_subject": "billing.example.com"}, nullable=("certificate_subject",)
+    )
+
+    auth: Auth | None = Field(
+        None,
+        description="The authentication methods, all of which are required. Removing `mtls` also removes the subject.",
+    )
+    certificate_subject: Subject | None = Field(
+        None, description=f"{_WHICH_CERTIFICATE} Null removes it, in which case `auth` must not include `mtls`."
+    )
+
+    @field_validator("auth", mode="before")
+    @classmethod
+    def _not_null(cls, value: object) -> object:
+        return reject_null(value)
+
+
+class SourceShown(BaseModel):
+    """A source."""
+
+    id: SourceText
+    tenant: str = Field(examples=["acct_default"])
+    name: str = Field(examples=["billing"])
+    auth: list[Proof] = Field(examples=[["hmac"]])
+    certificate_subject: str | None = Field(examples=["billing.example.com"])
+    previous_secret_expires_at: Timestamp | None
+    created_at: Timestamp
+
+    @classmethod
+    def of(cls, source: SourceRow) -> SourceShown:
+        return cls(**_source(source))
+
+
+class SourceCreated(SourceShown):
+    """A new source and its secret, which is not shown again. The secret is null if the source uses only `mtls`."""
+
+    secret: str | None = Field(examples=["whsec_C2FVsBQI..."])
+
+
+class SourceChanged(SourceShown):
+    """The updated source. `secret` is set only if the change generated a new one, and is not shown again."""
+
+    secret: str | None
+
+
+class SourceRotated(BaseModel):
+    """The new secret, which is not shown again. The previous secret works until it expires."""
+
+    id: SourceText
+    secret: str = Field(examples=["whsec_C2FVsBQI..."])
+    previous_secret_expires_at: Timestamp | None = Field(examples=["2026-12-01T09:05:00.120Z"])
+
+
+class SourcePage(BaseModel):
+    """A page of sources, newest first."""
+
+    data: list[SourceShown]
+    next_cursor: str | None
+
+
+class TenantNew(BaseModel):
+    """The parameters for creating a tenant."""
+
+    model_config = request_config({"id": "acct_acme", "name": "Acme"})
+
+    id: TenantId | None = Field(None, description="Generated if omitted. Ids cannot be reused.")
+    name: Name
+
+    @field_validator("id", mode="before")
+    @classmethod
+    def _not_null(cls, value: object) -> object:
+        return reject_null(value)
+
+
+class TenantChange(BaseModel):
+    """Changes to a tenant. Omitted fields keep their values."""
+
+    model_config = request_config({"strict_schemas": True})
+
+    strict_schemas: Annotated[bool, Field(strict=True)] | None = Field(
+        None, description="Whether to reject events whose type has no schema."
+    )
+
+    @field_validator("strict_schemas", mode="before")
+    @classmethod
+    def _not_null(cls, value: object) -> object:
+        return reject_null(value)
+
+
+class TenantShown(BaseModel):
+    """A tenant."""
+
+    id: str = Field(examples=["acct_acme"])
+    name: str = Field(examples=["Acme"])
+    strict_schemas: bool
+    created_at: Timestamp
+
+    @classmethod
+    def of(cls, tenant: TenantRow) -> TenantShown:
+        return cls(
+            id=tenant.id,
+            name=tenant.name,
+            strict_schemas=tenant.strict_schemas,
+            created_at=timestamps.write(tenant.created_at),
+        )
+
+
+class TenantPage(BaseModel):
+    """A page of tenants, ordered by id."""
+
+    data: list[TenantShown]
+    next_cursor: str | None
+
+
+def created_key(key: KeyRow, secret: str) -> KeyCreated:
+    return KeyCreated(**_key(key), secret=secret)
+
+
+def created_source(source: SourceRow, secret: str | None) -> SourceCreated:
+    return SourceCreated(**_source(source), secret=secret)
+
+
+def changed_source(source: SourceRow, secret: str | None) -> SourceChanged:
+    return SourceChanged(**_source(source), secret=secret)
+
+
+def _key(key: KeyRow) -> dict[str, Any]:
+    return {
+        "id": ids.write(ids.KEY, key.id),
+        "tenant": key.tenant,
+        "name": key.name,
+        "scopes": list(key.scopes),
+        "source": key.source,
+        "created_at": timestamps.write(key.created_at),
+    }
+
+
+def _source(source: SourceRow) -> dict[str, Any]:
+    return {
+        "id": ids.write(ids.SOURCE, source.id),
+        "tenant": source.tenant,
+        "name": source.name,
+        "auth": list(source.auth),
+        "certificate_subject": source.certificate_subject,
+        "previous_secret_expires_at": timestamps.write_optional(source.previous_secret_expires_at),
+        "created_at": timestamps.write(source.created_at),
+    }

@@ -1,0 +1,142 @@
+"""Manage sources. A secret is returned only by the call that generates it."""
+
+from __future__ import annotations
+
+from functools import partial
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Proof, SourceProof
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
+from relay.services.context import Context, command, query
+from relay.services.credentials.changes import apply_change
+from relay.services.credentials.models import (
+    SourceChange,
+    SourceChanged,
+    SourceCreated,
+    SourceNew,
+    SourcePage,
+    SourceRotated,
+    SourceShown,
+    changed_source,
+    created_source,
+)
+from relay.services.fields import PageQuery
+from relay.services.parsing import invalid_field, not_found
+from relay.store.auth.credentials import KeysLeft, NoSecret, NoSuchSource, SourceRow
+from relay.store.db.errors import NameTaken
+from relay.store.endpoints.config import NEWEST
+from relay.web import paging, timestamps
+from relay.web.problems import Refused
+
+_LISTING = paging.Listing("sources", paging.BY_ID)
+
+
+@command()
+async def create_source(ctx: Context, new: SourceNew) -> SourceCreated:
+    tenant = ctx.resolve_tenant(new.tenant, invalid_field)
+    secret = _generate_secret(ctx) if Proof.BEARER in new.auth or Proof.HMAC in new.auth else None
+    auth = SourceProof(tuple(method for method in Proof if method in new.auth), new.certificate_subject)
+
+    async def create(seen: int) -> SourceRow:
+        return await ctx.issuer.create_source(
+            tenant,
+            ctx.new_id(),
+            new.name,
+            auth,
+            secret=secret,
+            secret_id=ctx.new_id(),
+            for_all=ctx.is_operator,
+            seen=seen,
+        )
+
+    try:
+        source = await apply_change(ctx, create)
+    except NameTaken as error:
+        raise _taken(error) from None
+    return created_source(source, None if secret is None else secret.expose())
+
+
+@query()
+async def list_sources(ctx: Context, params: PageQuery) -> SourcePage:
+    before = NEWEST if params.cursor is None else _LISTING.read_cursor(params.cursor)
+    rows = await ctx.issuer.sources(ctx.tenant, before=before, limit=params.limit + 1)
+    sources, cursor = _LISTING.page(rows, params.limit, lambda source: source.id)
+    return SourcePage(data=[SourceShown.of(source) for source in sources], next_cursor=cursor)
+
+
+@command()
+async def change_source(ctx: Context, source_id: UUID, change: SourceChange) -> SourceChanged:
+    secret, update = _generate_secret(ctx), partial(_changed_auth, change)
+
+    async def apply(seen: int) -> tuple[SourceRow, bool]:
+        return await ctx.issuer.change_source(
+            ctx.tenant, source_id, update, secret=secret, secret_id=ctx.new_id(), for_all=ctx.is_operator, seen=seen
+        )
+
+    try:
+        source, has_new_secret = await apply_change(ctx, apply)
+    except NoSuchSource:
+        raise not_found("source") from None
+    except NameTaken as error:
+        raise _taken(error) from None
+    except KeysLeft:
+        raise invalid_field("auth", "The source still has keys for bearer authentication. Revoke them first.") from None
+    return changed_source(source, secret.expose() if has_new_secret else None)
+
+
+@command()
+async def rotate_source(ctx: Context, source_id: UUID) -> SourceRotated:
+    secret, overlap = _generate_secret(ctx), ctx.deps.secret_overlap_seconds
+    try:
+        source = await apply_change(
+            ctx,
+            lambda seen: ctx.issuer.rotate_source(
+                ctx.tenant, source_id, secret=secret, secret_id=ctx.new_id(), overlap_seconds=overlap, seen=seen
+            ),
+        )
+    except NoSuchSource:
+        raise not_found("source") from None
+    except NoSecret:
+        raise invalid_field(
+            None, "The source has no secret, because it authenticates only with a certificate."
+        ) from None
+    expires_at = timestamps.write_optional(source.previous_secret_expires_at)
+    return SourceRotated(
+        id=ids.write(ids.SOURCE, source.id), secret=secret.expose(), previous_secret_expires_at=expires_at
+    )
+
+
+@command()
+async def remove_source(ctx: Context, source_id: UUID) -> None:
+    try:
+        await apply_change(ctx, lambda seen: ctx.issuer.remove_source(ctx.tenant, source_id, seen=seen))
+    except NoSuchSource:
+        raise not_found("source") from None
+
+
+def _generate_secret(ctx: Context) -> Secret:
+    return new_secret(ctx.deps.ambient.entropy(SECRET_ENTROPY_BYTES))
+
+
+def _taken(error: NameTaken) -> Refused:
+    field = "certificate_subject" if "subject" in str(error) else "name"
+    return invalid_field(field, "Another source already uses this value. It must be unique across all tenants.")
+
+
+def _changed_auth(change: SourceChange, source: SourceRow) -> SourceProof:
+    """Return the source's authentication settings after the change.
+
+    Removing `mtls` also removes the certificate subject. The reverse is an error, because weakening a source's
+    authentication must be explicit.
+    """
+    auth, subject = source.auth, source.certificate_subject
+    if change.auth is not None:
+        auth = tuple(method for method in Proof if method in change.auth)
+        subject = subject if Proof.MTLS in auth else None
+    if "certificate_subject" in change.model_fields_set:
+        subject = change.certificate_subject
+    if (Proof.MTLS in auth) != (subject is not None):
+        raise invalid_field(None, "certificate_subject and mtls require each other. Set both or neither.")
+    return SourceProof(auth, subject)

@@ -1,0 +1,1 @@
+"""List, re-drive and discard dead letters."""

@@ -1,0 +1,138 @@
+"""Request and response models for dead letters.
+
+A bulk filter rejects unknown fields and nulls, so that a mistake does not select every dead letter.
+"""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from pydantic import BaseModel, Field, field_validator
+
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.events.receipt import Boundary
+from relay.services.fields import (
+    CONSUMER_HELP,
+    EXAMPLE_ENDPOINT,
+    TYPE_HELP,
+    Consumer,
+    DeliveryText,
+    EndpointText,
+    PageQuery,
+    ReceiptInput,
+    ReceiptText,
+    Timestamp,
+    TimestampInput,
+    TypePattern,
+    reject_null,
+    request_config,
+)
+
+SINCE = "Only dead letters created at or after this time (RFC 3339)."
+UNTIL = "Only dead letters created before this time (RFC 3339)."
+OF_RECEIPT = "Filter by receipt."
+
+USUAL_LIMIT = 1_000
+LARGEST_LIMIT = 10_000
+
+
+class DeadLettersWanted(BaseModel):
+    """Selects the dead letters for a bulk operation. An empty object selects all of them."""
+
+    model_config = request_config(
+        {"consumer": "ledger", "reason": "exhausted", "type": "invoice.*", "since": "2026-11-30T00:00:00Z"}
+    )
+
+    consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
+    reason: DeadReason | None = Field(None, description="Filter by reason.")
+    type: TypePattern | None = Field(None, description=TYPE_HELP)
+    since: TimestampInput | None = Field(None, description=SINCE)
+    until: TimestampInput | None = Field(None, description=UNTIL)
+    receipt_id: ReceiptInput | None = Field(None, description=OF_RECEIPT)
+    dry_run: Annotated[bool, Field(strict=True)] = Field(
+        False, description="Count the matching dead letters without changing them."
+    )
+    limit: Annotated[int, Field(strict=True, ge=1, le=LARGEST_LIMIT)] = Field(
+        USUAL_LIMIT, description="Maximum number to process. If the response has `more: true`, call again."
+    )
+
+    cursor: Annotated[str, Field(strict=True)] | None = Field(
+        None, description="The `next_cursor` of the previous call with the same filter."
+    )
+
+    @field_validator("consumer", "reason", "type", "since", "until", "receipt_id", "cursor", mode="before")
+    @classmethod
+    def _not_null(cls, value: object) -> object:
+        return reject_null(value)
+
+
+class DeadLettersCounted(BaseModel):
+    """How many dead letters were processed, or would be in a dry run, and whether more match."""
+
+    dry_run: bool
+    count: int = Field(examples=[17])
+    more: bool
+    next_cursor: str | None = Field(description="Pass this as `cursor` to continue.")
+    as_of: Timestamp = Field(
+        description="The time of this call. Pass it as `until` in later calls to exclude newer dead letters."
+    )
+
+
+class DeadLetterShown(BaseModel):
+    """An entry in the dead-letter queue. An event that matched no endpoint (`no_route`) has no delivery or consumer."""
+
+    receipt_id: ReceiptText
+    delivery_id: DeliveryText | None = Field(examples=["019ad4f1-7c2a-7b3c-9d1e-2f3a8c9d0e1f"])
+    endpoint_id: EndpointText | None = Field(examples=[EXAMPLE_ENDPOINT])
+    consumer: str | None = Field(examples=["ledger"])
+    type: str = Field(examples=["invoice.paid"])
+    event_id: str = Field(examples=["invoice-4711-paid"])
+    reason: DeadReason
+    boundary: Boundary = Field(examples=["B3"])
+    last_error: str | None = Field(examples=["503 Service Unavailable"])
+    attempts: int = Field(examples=[12])
+    display_url: str | None = Field(
+        description="The URL of the last attempt.", examples=["https://ledger.example.com/hooks/relay"]
+    )
+    dead_at: Timestamp
+
+
+class DeadLetterPage(BaseModel):
+    """A page of dead letters, newest first."""
+
+    data: list[DeadLetterShown]
+    next_cursor: str | None
+
+
+class DeadGroupShown(BaseModel):
+    """The dead letters for one endpoint and reason. The `no_route` group has no endpoint."""
+
+    endpoint_id: EndpointText | None = Field(examples=[EXAMPLE_ENDPOINT])
+    consumer: str | None = Field(examples=["ledger"])
+    removed: bool = Field(
+        description="Whether the endpoint was removed. If so, these dead letters cannot be re-driven."
+    )
+    reason: DeadReason
+    count: int = Field(examples=[17])
+    more: bool = Field(description="Whether the count was capped, so that there are more than `count`.")
+    oldest_at: Timestamp
+    newest_at: Timestamp
+
+
+class DeadGroupPage(BaseModel):
+    """A page of groups, ordered by when their endpoints were created."""
+
+    data: list[DeadGroupShown]
+    next_cursor: str | None
+    as_of: Timestamp
+
+
+class DeadLetterQuery(PageQuery):
+    """A filter for listing dead letters."""
+
+    consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
+    reason: DeadReason | None = Field(None, description="Filter by reason.", json_schema_extra={"example": "exhausted"})
+    type: TypePattern | None = Field(None, description=TYPE_HELP)
+    since: TimestampInput | None = Field(None, description=SINCE)
+    until: TimestampInput | None = Field(None, description=UNTIL)
+    receipt_id: ReceiptInput | None = Field(None, description=OF_RECEIPT)

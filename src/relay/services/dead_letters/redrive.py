@@ -1,0 +1,166 @@
+"""Re-drive receipts, deliveries and dead letters, and discard dead letters.
+
+Each call runs in one transaction, and at most once per idempotency key. Dispatchers are woken and telemetry is emitted
+only after the commit.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Awaitable, Callable
+from typing import TypeVar
+from uuid import UUID
+
+from pydantic import BaseModel
+
+from relay.domain import ids
+from relay.domain.events.idempotency import InvalidKey, parse_key
+from relay.domain.telemetry.events import IdempotentReplay
+from relay.services.context import Context, command, known_consumer
+from relay.services.dead_letters.models import DeadLettersCounted, DeadLettersWanted
+from relay.services.dead_letters.service import listing_of, store_filter
+from relay.services.fields import Idempotent
+from relay.services.parsing import not_found
+from relay.services.receipts.models import DeliveryListed, ReceiptRedriven, ReceiptToRedrive, RedrivenShown
+from relay.services.receipts.views import list_delivery
+from relay.store.db.errors import StoreBusy
+from relay.store.dead_letters.idempotency import KeptAnswer, RequestKey, RequestKeyReused, RequestUnderWay
+from relay.store.dead_letters.redrive import NotRedrivable, Performed, Redrive
+from relay.web import timestamps
+from relay.web.problems import ErrorCode, refuse
+
+M = TypeVar("M", bound=BaseModel)
+
+# The status is stored with the result, and older versions replay it.
+_ACCEPTED = 202
+
+# Retries after a lock conflict.
+_MAX_ATTEMPTS = 4
+_PAUSE_SECONDS = 0.02
+
+# How long a call waits for a running call with the same key, which is slightly longer than that call can take. It holds
+# no connection between polls, so waiting calls cannot exhaust the pool.
+_WAIT_SECONDS = 10.0
+_MAX_PAUSE_SECONDS = 0.25
+
+
+def request_key(key: str, *request: bytes) -> RequestKey:
+    """Bind an idempotency key to the parts that identify a request. Only the last part may contain a NUL byte."""
+    try:
+        return RequestKey(parse_key(key), hashlib.sha256(b"\0".join(request)).digest())
+    except InvalidKey as error:
+        raise refuse(ErrorCode.MALFORMED, str(error)) from None
+
+
+@command()
+async def redrive_receipt(
+    ctx: Context, receipt_id: UUID, target: ReceiptToRedrive, key: RequestKey | None = None
+) -> Idempotent[ReceiptRedriven]:
+    async def work(redrive: Redrive) -> ReceiptRedriven:
+        redriven = await redrive.receipt(receipt_id, consumer=target.consumer)
+        if redriven is None:
+            raise not_found("receipt")
+        shown = [
+            RedrivenShown(
+                id=str(each.id),
+                endpoint_id=ids.write(ids.ENDPOINT, each.endpoint_id),
+                consumer=each.consumer,
+                generation=each.generation,
+            )
+            for each in redriven
+        ]
+        return ReceiptRedriven(receipt_id=ids.write(ids.RECEIPT, receipt_id), redriven=shown)
+
+    async with known_consumer(ctx, target.consumer):
+        return await _run_once(ctx, key, ReceiptRedriven, work)
+
+
+@command()
+async def redrive_delivery(
+    ctx: Context, delivery_id: UUID, key: RequestKey | None = None
+) -> Idempotent[DeliveryListed]:
+    async def work(redrive: Redrive) -> DeliveryListed:
+        delivery = await redrive.delivery(delivery_id)
+        if delivery is None:
+            raise not_found("delivery")
+        return list_delivery(delivery)
+
+    return await _run_once(ctx, key, DeliveryListed, work)
+
+
+@command()
+async def redrive_dead_letters(
+    ctx: Context, selection: DeadLettersWanted, key: RequestKey | None = None
+) -> Idempotent[DeadLettersCounted]:
+    return await _run_bulk(ctx, selection, key, discard=False)
+
+
+@command()
+async def discard_dead_letters(
+    ctx: Context, selection: DeadLettersWanted, key: RequestKey | None = None
+) -> Idempotent[DeadLettersCounted]:
+    return await _run_bulk(ctx, selection, key, discard=True)
+
+
+async def _run_bulk(
+    ctx: Context, selection: DeadLettersWanted, key: RequestKey | None, *, discard: bool
+) -> Idempotent[DeadLettersCounted]:
+    matching = store_filter(selection)
+    listing = listing_of("dead letters, the oldest first", matching)
+    after = None if selection.cursor is None else listing.read_cursor(selection.cursor)
+
+    async def work(redrive: Redrive) -> DeadLettersCounted:
+        apply = redrive.discard_dead_letters if discard else redrive.redrive_dead_letters
+        counted = await apply(matching, limit=selection.limit, after=after, dry_run=selection.dry_run)
+        return DeadLettersCounted(
+            dry_run=selection.dry_run,
+            count=counted.count,
+            more=counted.more,
+            next_cursor=None if counted.next is None else listing.write_cursor(counted.next),
+            as_of=timestamps.write(await redrive.as_of()),
+        )
+
+    async with known_consumer(ctx, selection.consumer):
+        return await _run_once(ctx, key, DeadLettersCounted, work)
+
+
+async def _run_once(
+    ctx: Context, key: RequestKey | None, model: type[M], work: Callable[[Redrive], Awaitable[M]]
+) -> Idempotent[M]:
+    async def serialized(redrive: Redrive) -> KeptAnswer:
+        return KeptAnswer(_ACCEPTED, (await work(redrive)).model_dump_json().encode())
+
+    try:
+        performed = await _with_retries(ctx, key, serialized)
+    except RequestKeyReused:
+        detail = "This Idempotency-Key was already used for a different request. Use a new key for each request."
+        raise refuse(ErrorCode.IDEMPOTENCY_KEY_REUSED, detail) from None
+    except NotRedrivable as error:
+        raise refuse(ErrorCode.NOT_REDRIVABLE, str(error)) from None
+    if performed.replayed:
+        ctx.deps.emit(IdempotentReplay())
+    if performed.effect.owes_anew:
+        ctx.deps.wake()
+    for event in performed.effect.happenings:
+        ctx.deps.emit(event)
+    return Idempotent(model, performed.answer.body, performed.replayed)
+
+
+async def _with_retries(
+    ctx: Context, key: RequestKey | None, work: Callable[[Redrive], Awaitable[KeptAnswer]]
+) -> Performed:
+    runtime = ctx.deps.ambient
+    deadline = runtime.monotonic() + _WAIT_SECONDS
+    attempts, pause = _MAX_ATTEMPTS, _PAUSE_SECONDS
+    while True:
+        try:
+            return await ctx.deps.redrives.perform(ctx.tenant, key, work, ctx.author)
+        except RequestUnderWay:
+            if runtime.monotonic() >= deadline:
+                raise
+            pause = min(2 * pause, _MAX_PAUSE_SECONDS)
+        except StoreBusy:
+            attempts -= 1
+            if not attempts:
+                raise
+        await runtime.sleep(pause * (1 + runtime.draw()))

@@ -1,0 +1,112 @@
+"""List dead letters, individually or grouped by endpoint and reason."""
+
+from __future__ import annotations
+
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.events.receipt import Boundary
+from relay.services.context import Context, known_consumer, query
+from relay.services.dead_letters.models import (
+    DeadGroupPage,
+    DeadGroupShown,
+    DeadLetterPage,
+    DeadLetterQuery,
+    DeadLetterShown,
+    DeadLettersWanted,
+)
+from relay.services.fields import PageQuery, isoformat
+from relay.store.db.filters import DeadLetterFilter
+from relay.store.dead_letters.listing import DEAD_NEWEST, FIRST_GROUP, DeadGroup, DeadLetter, DeadPlace, GroupPlace
+from relay.web import paging, timestamps
+
+_REASONS = tuple(DeadReason)
+
+
+@query()
+async def list_dead_letters(ctx: Context, params: DeadLetterQuery) -> DeadLetterPage:
+    matching = store_filter(params)
+    listing = listing_of("dead letters", matching)
+    before = DEAD_NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    async with known_consumer(ctx, params.consumer):
+        page = await ctx.deps.dead_letters.list(ctx.tenant, matching, before=before, limit=params.limit)
+    return DeadLetterPage(
+        data=[_shown(letter) for letter in page.items],
+        next_cursor=None if page.next is None else listing.write_cursor(page.next),
+    )
+
+
+@query()
+async def group_dead_letters(ctx: Context, params: PageQuery) -> DeadGroupPage:
+    after = FIRST_GROUP if params.cursor is None else _GROUPS.read_cursor(params.cursor)
+    page = await ctx.deps.dead_letters.groups(ctx.tenant, after=after, limit=params.limit)
+    return DeadGroupPage(
+        data=[_group(each) for each in page.groups],
+        next_cursor=None if page.next is None else _GROUPS.write_cursor(page.next),
+        as_of=timestamps.write(page.as_of),
+    )
+
+
+def store_filter(params: DeadLetterQuery | DeadLettersWanted) -> DeadLetterFilter:
+    receipt = None if params.receipt_id is None else ids.parse(ids.RECEIPT, params.receipt_id)
+    return DeadLetterFilter(
+        consumer=params.consumer,
+        reason=params.reason,
+        type=params.type,
+        since=params.since,
+        until=params.until,
+        receipt=receipt,
+    )
+
+
+def listing_of(name: str, matching: DeadLetterFilter) -> paging.Listing[DeadPlace]:
+    """Return the cursor codec for a list with this filter."""
+    receipt = None if matching.receipt is None else str(matching.receipt)
+    times = isoformat(matching.since), isoformat(matching.until)
+    return paging.Listing(
+        name, paging.by_instant(DeadPlace), (matching.consumer, matching.reason, matching.type, *times, receipt)
+    )
+
+
+def _write_place(place: GroupPlace) -> bytes:
+    return bytes([_REASONS.index(DeadReason(place.reason))]) + place.endpoint.bytes
+
+
+def _read_place(raw: bytes) -> GroupPlace:
+    if not raw or raw[0] >= len(_REASONS):
+        raise ValueError("invalid position in the list of groups")
+    return GroupPlace(UUID(bytes=raw[1:]), _REASONS[raw[0]])
+
+
+_GROUPS = paging.Listing("groups of dead letters", paging.Places(_write_place, _read_place))
+
+
+def _group(group: DeadGroup) -> DeadGroupShown:
+    return DeadGroupShown(
+        endpoint_id=ids.write(ids.ENDPOINT, group.endpoint_id) if group.endpoint_id else None,
+        consumer=group.consumer,
+        removed=group.is_removed,
+        reason=group.reason,
+        count=group.count,
+        more=group.more,
+        oldest_at=timestamps.write(group.oldest_at),
+        newest_at=timestamps.write(group.newest_at),
+    )
+
+
+def _shown(letter: DeadLetter) -> DeadLetterShown:
+    return DeadLetterShown(
+        receipt_id=ids.write(ids.RECEIPT, letter.receipt_id),
+        delivery_id=str(letter.delivery_id) if letter.delivery_id else None,
+        endpoint_id=ids.write(ids.ENDPOINT, letter.endpoint_id) if letter.endpoint_id else None,
+        consumer=letter.consumer,
+        type=letter.type,
+        event_id=letter.event_id,
+        reason=letter.reason,
+        boundary=Boundary.B4 if letter.was_received else Boundary.B3,
+        last_error=letter.last_error,
+        attempts=letter.attempts,
+        display_url=letter.display_url,
+        dead_at=timestamps.write(letter.dead_at),
+    )

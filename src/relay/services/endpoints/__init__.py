@@ -1,0 +1,1 @@
+"""Endpoints: configuration, validation and health."""

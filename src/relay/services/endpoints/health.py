@@ -1,0 +1,246 @@
+"""Report the health of endpoints. Results include the status codes of responses, but never their bodies."""
+
+from __future__ import annotations
+
+from typing import Any
+from uuid import UUID
+
+from pydantic import BaseModel, Field
+
+from relay.domain import ids
+from relay.domain.delivery.circuit_breaker import BreakerState
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.endpoints.config import Endpoint, EndpointState
+from relay.domain.endpoints.health import SLOTS, FailureGroup, Rates, Slot, failures, newest, rates, slots
+from relay.domain.ids import ENDPOINT, write
+from relay.services.context import Context, query
+from relay.services.endpoints.service import EndpointQuery, load_endpoint, load_endpoint_page
+from relay.services.fields import DeliveryText, EndpointText, ReceiptText, Timestamp
+from relay.services.parsing import not_found
+from relay.store.endpoints.health import MOST_COUNTED, MOST_IN_DETAIL, MOST_IN_LIST, EndpointHealth, LaneHealth
+from relay.web import timestamps
+
+HOUR_SECONDS = 3_600.0
+
+_COUNTED = f"Capped at {MOST_COUNTED:,}."
+
+
+class EndpointHealthListed(BaseModel):
+    """A summary of an endpoint's health."""
+
+    id: EndpointText
+    name: str = Field(examples=["ledger"])
+    state: EndpointState
+    breaker: BreakerState
+    pending: int = Field(description=_COUNTED, examples=[2])
+    in_flight: int = Field(description=_COUNTED, examples=[1])
+    dead: int = Field(description=f"Dead letters that have not been discarded. {_COUNTED}")
+    attempts: int = Field(
+        description=f"The number of attempts in the last day, up to the latest {MOST_IN_LIST}.", examples=[20]
+    )
+    succeeded: int = Field(examples=[19])
+    p50_ms: float | None = Field(description="The median duration of those attempts.", examples=[31.0])
+    p95_ms: float | None = Field(description="The 95th percentile duration of those attempts.", examples=[88.2])
+    last_attempt_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
+
+
+class EndpointHealthPage(BaseModel):
+    """A page of health summaries, newest endpoint first."""
+
+    data: list[EndpointHealthListed]
+    next_cursor: str | None
+
+
+class BreakerShown(BaseModel):
+    """The state of an endpoint's circuit breaker."""
+
+    state: BreakerState
+    failures: int = Field(description="Consecutive attempts that got no response.", examples=[1])
+    trips: int = Field(description="How many times the breaker has opened since it was last closed.")
+    opened_at: Timestamp | None = Field(description="When the breaker last opened. Null while it is closed.")
+    cooldown_until: Timestamp | None = Field(
+        description="When a probe delivery is allowed. Null unless the breaker is open."
+    )
+    probe_until: Timestamp | None = Field(description="The deadline for the probe. Null unless one is in progress.")
+
+
+class BucketShown(BaseModel):
+    """The state of an endpoint's rate limit, which is a token bucket."""
+
+    tokens: float = Field(examples=[17.5])
+    burst: int = Field(examples=[20])
+    rate_per_second: float = Field(examples=[10.0])
+    held_until: Timestamp | None = Field(
+        description="Requests are on hold until this time because the endpoint returned 429."
+    )
+
+
+class SlotShown(BaseModel):
+    """Attempts that started in one interval, by outcome. `deferred` counts deferrals, which are not attempts."""
+
+    at: Timestamp
+    success: int = Field(examples=[2])
+    retryable: int = Field(examples=[1])
+    permanent: int
+    deferred: int
+
+
+class RatesShown(BaseModel):
+    """Statistics for recent attempts."""
+
+    since: Timestamp = Field(
+        description=f"One hour ago, or later if there were more than {MOST_IN_DETAIL} attempts in that hour."
+    )
+    until: Timestamp
+    attempts: int = Field(examples=[3])
+    succeeded: int = Field(examples=[2])
+    success_rate: float | None = Field(description="From 0 to 1. Null if there were no attempts.", examples=[0.67])
+    p50_ms: float | None = Field(examples=[31.0])
+    p95_ms: float | None = Field(examples=[88.2])
+    slots: list[SlotShown] = Field(description=f"The period, divided into {SLOTS} equal intervals.")
+
+
+class FailuresShown(BaseModel):
+    """Attempts in the last day that failed for the same cause, with the ids of the latest one."""
+
+    outcome_class: OutcomeClass = Field(examples=["retryable"])
+    reason: str | None = Field(examples=["server_error"])
+    status_code: int | None = Field(examples=[503])
+    error_class: str | None
+    count: int = Field(examples=[1])
+    last_at: Timestamp
+    receipt_id: ReceiptText
+    delivery_id: DeliveryText
+
+
+class EndpointHealthShown(BaseModel):
+    """An endpoint's health in detail."""
+
+    id: EndpointText
+    name: str = Field(examples=["ledger"])
+    at: Timestamp
+    state: EndpointState
+    state_reason: str | None
+    closed_by: str | None = Field(description="The limit that currently blocks deliveries, as in `waiting_for`.")
+    opens_at: Timestamp | None = Field(description="When that limit lifts. Null if it does not lift at a known time.")
+    pending: int = Field(description=_COUNTED, examples=[2])
+    in_flight: int = Field(description=_COUNTED, examples=[1])
+    dead: int = Field(description=f"Dead letters that have not been discarded. {_COUNTED}")
+    breaker: BreakerShown
+    bucket: BucketShown
+    rates: RatesShown
+    failures: list[FailuresShown] = Field(
+        description="Failure causes among the newest deliveries of each status, most frequent first."
+    )
+
+
+def _summary(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthListed:
+    lane = health.lane
+    found = [each for each in health.attempts if each.outcome_class is not OutcomeClass.DEFERRED]
+    counted = rates(found, since=found[-1].at if found else lane.at, until=lane.at)
+    return EndpointHealthListed(
+        id=write(ENDPOINT, endpoint.id),
+        name=endpoint.config.name,
+        state=endpoint.state,
+        breaker=lane.breaker,
+        pending=lane.pending,
+        in_flight=lane.in_flight,
+        dead=lane.dead,
+        attempts=counted.attempts,
+        succeeded=counted.succeeded,
+        p50_ms=counted.p50_ms,
+        p95_ms=counted.p95_ms,
+        last_attempt_at=timestamps.write_optional(found[0].at if found else None),
+    )
+
+
+def _detail(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthShown:
+    lane, attempts = health.lane, health.attempts
+    since = newest(attempts, now=lane.at, within_seconds=HOUR_SECONDS, most=MOST_IN_DETAIL)
+    counted = rates(attempts, since=since, until=lane.at)
+    return EndpointHealthShown(
+        id=write(ENDPOINT, endpoint.id),
+        name=endpoint.config.name,
+        at=timestamps.write(lane.at),
+        state=endpoint.state,
+        state_reason=endpoint.state_reason,
+        closed_by=endpoint.closed_by,
+        opens_at=timestamps.write_optional(endpoint.opens_at),
+        pending=lane.pending,
+        in_flight=lane.in_flight,
+        dead=lane.dead,
+        breaker=_breaker(lane),
+        bucket=BucketShown(
+            tokens=max(lane.tokens, 0.0),
+            burst=lane.burst,
+            rate_per_second=lane.rate_per_second,
+            held_until=timestamps.write_optional(lane.held_until),
+        ),
+        rates=_rates(counted, slots(attempts, since=since, until=lane.at)),
+        failures=[_failures(group) for group in failures(attempts)],
+    )
+
+
+def _breaker(lane: LaneHealth) -> BreakerShown:
+    """Return the breaker's state, without timestamps that belong to an earlier state."""
+    is_closed = lane.breaker is BreakerState.CLOSED
+    is_open = lane.breaker is BreakerState.OPEN
+    return BreakerShown(
+        state=lane.breaker,
+        failures=lane.failures,
+        trips=lane.trips,
+        opened_at=None if is_closed else timestamps.write_optional(lane.opened_at),
+        cooldown_until=timestamps.write_optional(lane.cooldown_until) if is_open else None,
+        probe_until=None if is_open or is_closed else timestamps.write_optional(lane.probe_until),
+    )
+
+
+def _rates(counted: Rates, parts: list[Slot]) -> RatesShown:
+    return RatesShown(
+        since=timestamps.write(counted.since),
+        until=timestamps.write(counted.until),
+        attempts=counted.attempts,
+        succeeded=counted.succeeded,
+        success_rate=counted.success_rate,
+        p50_ms=counted.p50_ms,
+        p95_ms=counted.p95_ms,
+        slots=[_slot(part) for part in parts],
+    )
+
+
+def _slot(part: Slot) -> SlotShown:
+    counts: dict[str, Any] = {str(kind): count for kind, count in part.counts.items()}
+    return SlotShown(at=timestamps.write(part.at), **counts)
+
+
+def _failures(group: FailureGroup) -> FailuresShown:
+    cause = group.cause
+    return FailuresShown(
+        outcome_class=cause.outcome_class,
+        reason=cause.reason,
+        status_code=cause.status_code,
+        error_class=cause.error_class,
+        count=group.count,
+        last_at=timestamps.write(group.last_at),
+        receipt_id=ids.write(ids.RECEIPT, group.receipt_id),
+        delivery_id=str(group.delivery_id),
+    )
+
+
+@query()
+async def list_endpoint_health(ctx: Context, params: EndpointQuery) -> EndpointHealthPage:
+    endpoints, cursor = await load_endpoint_page(ctx, params)
+    found = await ctx.deps.endpoints_health.of_each(ctx.tenant, [endpoint.id for endpoint in endpoints])
+    health = {each.lane.endpoint_id: each for each in found}
+    # Skip endpoints that were removed after the page was read.
+    data = [_summary(endpoint, health[endpoint.id]) for endpoint in endpoints if endpoint.id in health]
+    return EndpointHealthPage(data=data, next_cursor=cursor)
+
+
+@query()
+async def get_endpoint_health(ctx: Context, endpoint_id: UUID) -> EndpointHealthShown:
+    endpoint = await load_endpoint(ctx, endpoint_id)
+    health = await ctx.deps.endpoints_health.of(ctx.tenant, endpoint_id)
+    if health is None:
+        raise not_found("endpoint")
+    return _detail(endpoint, health)

@@ -1,0 +1,220 @@
+"""Create, read, change and remove endpoints.
+
+A secret is returned only when it is created or rotated. A change that passes `revisions` is applied only if the
+endpoint is at one of those revisions.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
+from typing import Generic, TypeVar
+from uuid import UUID
+
+from pydantic import Field
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, Transport
+from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
+from relay.domain.telemetry.events import DeadLettered
+from relay.services.context import Context, command, query
+from relay.services.deps import ServiceDeps
+from relay.services.endpoints import validation
+from relay.services.endpoints.models import (
+    EndpointChange,
+    EndpointCreated,
+    EndpointNew,
+    EndpointPage,
+    EndpointShown,
+    SecretGiven,
+    SecretRotated,
+    created,
+)
+from relay.services.fields import PageQuery
+from relay.services.parsing import invalid_field, not_found
+from relay.services.receipts.models import DeliveryPage, Status
+from relay.services.receipts.views import list_delivery
+from relay.store.db.errors import EndpointChanged, NameTaken, StoreUnavailable
+from relay.store.endpoints.config import NEWEST
+from relay.web import paging, timestamps
+from relay.web.problems import ErrorCode, Problem, Refused
+
+T = TypeVar("T")
+
+logger = logging.getLogger(__name__)
+
+_NAME_ATTEMPTS = 5
+_DEAD_LETTER_BATCH = 500
+
+_NAME_TAKEN = "Another endpoint already has this name."
+_STALE = Problem(
+    ErrorCode.PRECONDITION_FAILED,
+    "If-Match does not match the endpoint's current ETag. Fetch the endpoint again and send its ETag, with the quotes.",
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Versioned(Generic[T]):
+    """A result and the endpoint's revision, which changes with its configuration, state or secret."""
+
+    value: T
+    revision: int
+
+
+class EndpointQuery(PageQuery):
+    """A filter for listing endpoints."""
+
+    state: EndpointState | None = Field(None, description="Filter by state.")
+
+
+class DeliveryQuery(PageQuery):
+    """A filter for listing an endpoint's deliveries."""
+
+    status: Status | None = Field(None, description="Filter by status.", json_schema_extra={"example": "dead"})
+
+
+@command()
+async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointCreated]:
+    secret = validation.read_secret(new)
+    if secret is None:
+        secret = new_secret(ctx.deps.ambient.entropy(SECRET_ENTROPY_BYTES))
+    # A generated name can collide with an existing one.
+    for _ in range(1 if new.name else _NAME_ATTEMPTS):
+        config = validation.read_new(ctx.deps, new)
+        with suppress(NameTaken):
+            endpoint = await ctx.endpoints.create(
+                ctx.tenant, ctx.new_id(), config, secret_id=ctx.new_id(), secret=secret
+            )
+            return Versioned(created(endpoint, secret.expose()), endpoint.revision)
+    raise invalid_field("name", _NAME_TAKEN)
+
+
+@query()
+async def list_endpoints(ctx: Context, params: EndpointQuery) -> EndpointPage:
+    endpoints, cursor = await load_endpoint_page(ctx, params)
+    return EndpointPage(data=[EndpointShown.of(endpoint) for endpoint in endpoints], next_cursor=cursor)
+
+
+@query()
+async def get_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
+    return _versioned(await load_endpoint(ctx, endpoint_id))
+
+
+@query()
+async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery) -> DeliveryPage:
+    await load_endpoint(ctx, endpoint_id)
+    listing = paging.Listing("deliveries", paging.BY_ID, (endpoint_id.hex, params.status))
+    status = None if params.status is None else DeliveryStatus(params.status)
+    before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    page = await ctx.deps.history.deliveries(ctx.tenant, endpoint_id, status=status, before=before, limit=params.limit)
+    return DeliveryPage(
+        data=[list_delivery(delivery) for delivery in page.items],
+        next_cursor=None if page.next is None else listing.write_cursor(page.next),
+    )
+
+
+@command()
+async def change_endpoint(
+    ctx: Context, endpoint_id: UUID, change: EndpointChange, revisions: frozenset[int] | None = None
+) -> Versioned[EndpointShown]:
+    validation.check_change(ctx.deps, change)
+    endpoint = await load_endpoint(ctx, endpoint_id)
+    update = validation.read_change(ctx.deps, endpoint.config.transport, change)
+    if change.signature is not None and endpoint.config.transport is Transport.HTTP:
+        # This check cannot go stale: only rotation changes a secret, and rotated secrets suit every profile.
+        destination = (await ctx.deps.destinations.read([endpoint_id]))[endpoint_id]
+        if not isinstance(destination, Destination):
+            raise destination
+        validation.check_profile(change.signature, filter(None, (destination.secret, destination.previous_secret)))
+    if not change.model_fields_set:
+        if revisions is not None and endpoint.revision not in revisions:
+            raise Refused(_STALE)
+        return _versioned(endpoint)
+    try:
+        changed = await ctx.endpoints.update(ctx.tenant, endpoint_id, update, revisions=revisions)
+    except EndpointChanged:
+        raise Refused(_STALE) from None
+    except NameTaken:
+        raise invalid_field("name", _NAME_TAKEN) from None
+    # A higher limit may release waiting deliveries.
+    ctx.deps.wake()
+    return _versioned(changed)
+
+
+@command()
+async def remove_endpoint(ctx: Context, endpoint_id: UUID) -> Callable[[], Awaitable[None]]:
+    """Remove an endpoint, and return a function that moves its pending deliveries to the dead-letter queue.
+
+    The function can be slow, so run it after responding. If it does not finish, a dispatcher completes the work.
+    """
+    if not await ctx.endpoints.remove(ctx.tenant, endpoint_id):
+        raise not_found("endpoint")
+    return partial(_dead_letter_removed, ctx.deps)
+
+
+@command()
+async def pause_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
+    return _versioned(await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.PAUSED))
+
+
+@command()
+async def resume_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
+    resumed = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.ACTIVE)
+    ctx.deps.wake()
+    return _versioned(resumed)
+
+
+@command()
+async def rotate_secret(
+    ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None = None
+) -> Versioned[SecretRotated]:
+    token = validation.read_rotation(await load_endpoint(ctx, endpoint_id), given)
+    secret = token or new_secret(ctx.deps.ambient.entropy(SECRET_ENTROPY_BYTES))
+    overlap = 0.0 if token else ctx.deps.secret_overlap_seconds
+    try:
+        endpoint = await ctx.endpoints.rotate_secret(
+            ctx.tenant, endpoint_id, secret_id=ctx.new_id(), secret=secret, overlap_seconds=overlap, revisions=revisions
+        )
+    except EndpointChanged:
+        raise Refused(_STALE) from None
+    if endpoint is None:
+        raise not_found("endpoint")
+    expires_at = timestamps.write_optional(endpoint.previous_secret_expires_at)
+    rotated = SecretRotated(
+        id=ids.write(ids.ENDPOINT, endpoint.id), secret=secret.expose(), previous_secret_expires_at=expires_at
+    )
+    return Versioned(rotated, endpoint.revision)
+
+
+async def load_endpoint(ctx: Context, endpoint_id: UUID) -> Endpoint:
+    endpoint = await ctx.endpoints.get(ctx.tenant, endpoint_id)
+    if endpoint is None:
+        raise not_found("endpoint")
+    return endpoint
+
+
+async def load_endpoint_page(ctx: Context, params: EndpointQuery) -> tuple[Sequence[Endpoint], str | None]:
+    """Return a page of endpoints and the next page's cursor."""
+    listing = paging.Listing("endpoints", paging.BY_ID, (params.state,))
+    before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    rows = await ctx.endpoints.list(ctx.tenant, state=params.state, before=before, limit=params.limit + 1)
+    return listing.page(rows, params.limit, lambda endpoint: endpoint.id)
+
+
+async def _dead_letter_removed(deps: ServiceDeps) -> None:
+    try:
+        while counts := await deps.queue.bury_removed(batch=_DEAD_LETTER_BATCH):
+            for consumer, count in counts.items():
+                deps.emit(DeadLettered(consumer, DeadReason.ENDPOINT_REMOVED, count))
+    except StoreUnavailable as error:
+        logger.warning("burial_left_to_dispatcher", extra={"fields": {"detail": str(error)}})
+
+
+def _versioned(endpoint: Endpoint | None) -> Versioned[EndpointShown]:
+    if endpoint is None:
+        raise not_found("endpoint")
+    return Versioned(EndpointShown.of(endpoint), endpoint.revision)

@@ -1,0 +1,148 @@
+"""Field types and base classes that the request and response models share.
+
+The patterns of ids and timestamps in responses are documentation only and are not validated. Filter types are
+validated, so that the database can compare every value that passes.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from typing import Annotated, Any, Generic, TypeVar
+
+from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field
+from pydantic.config import JsonDict
+
+from relay.domain import ids
+from relay.domain.events.routing import check_pattern
+from relay.web import paging
+
+M = TypeVar("M", bound=BaseModel)
+
+EXAMPLE_RECEIPT = "rcp_019ad4f17c2a7b3c9d1e2f3a4b5c6d7e"
+EXAMPLE_ENDPOINT = "ep_019ad4e0aa107c5d8e9f0a1b2c3d4e5f"
+EXAMPLE_DELIVERY = "019ad4f1-7c2a-7b3c-9d1e-2f3a8c9d0e1f"
+EXAMPLE_KEY = "key_019ad4e0aa107c5d8e9f0a1b2c3d4e60"
+EXAMPLE_SOURCE = "src_019ad4e0aa107c5d8e9f0a1b2c3d4e61"
+EXAMPLE_TIME = "2026-11-30T09:05:00.120Z"
+
+TYPE_HELP = "Filter by event type: an exact type, a prefix such as `invoice.*`, or `*` for all types."
+CONSUMER_HELP = "Filter by endpoint name. The names of removed endpoints also work."
+
+_UUID = "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$"
+_TYPE_PATTERN = r"^(\*|[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*(\.\*)?)$"
+# RFC 3339, section 5.6. An unencoded plus sign in a query string arrives as a space.
+_TIMESTAMP = re.compile(r"(\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d:\d\d(?:\.\d+)?)(?:[Zz]|([ +-])(\d\d:\d\d))", re.ASCII)
+
+
+def id_schema(example: str) -> JsonDict:
+    """Return the JSON Schema keywords for ids of the same form as `example`."""
+    prefix, _, digits = example.rpartition("_")
+    return {"pattern": f"^{prefix}_[0-9a-f]{{{len(digits)}}}$" if prefix else _UUID, "examples": [example]}
+
+
+def parse_timestamp(text: object) -> datetime:
+    """Parse an RFC 3339 timestamp, truncated to microseconds. Raise `ValueError` if it is invalid."""
+    found = _TIMESTAMP.fullmatch(text) if isinstance(text, str) else None
+    if found is None:
+        raise ValueError(f"Use a timestamp such as {EXAMPLE_TIME}, with Z or an offset such as +01:00")
+    day, time, sign, offset = found.groups()
+    zone = f"{'-' if sign == '-' else '+'}{offset or '00:00'}"
+    try:
+        return datetime.fromisoformat(f"{day}T{time[:15]}{zone}").astimezone(UTC)
+    except (ValueError, OverflowError):
+        raise ValueError("Use a valid date and time between the years 1 and 9999") from None
+
+
+def isoformat(time: datetime | None) -> str | None:
+    return None if time is None else time.isoformat()
+
+
+def _without_nul(text: str) -> str:
+    if "\0" in text:
+        raise ValueError("Input must not contain a NUL character")
+    return text
+
+
+def _check_receipt_id(text: str) -> str:
+    ids.parse(ids.RECEIPT, text)
+    return text
+
+
+ReceiptText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_RECEIPT))]
+EndpointText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_ENDPOINT))]
+KeyText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_KEY))]
+SourceText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_SOURCE))]
+EntryText = Annotated[str, Field(json_schema_extra=id_schema("aud_019ad4e0aa107c5d8e9f0a1b2c3d4e62"))]
+DeliveryText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_DELIVERY))]
+Timestamp = Annotated[str, Field(json_schema_extra={"format": "date-time", "examples": [EXAMPLE_TIME]})]
+
+TimestampInput = Annotated[
+    datetime,
+    BeforeValidator(parse_timestamp),
+    Field(json_schema_extra={"format": "date-time", "examples": [EXAMPLE_TIME]}),
+]
+TypePattern = Annotated[
+    str,
+    Field(strict=True),
+    AfterValidator(check_pattern),
+    Field(json_schema_extra={"pattern": _TYPE_PATTERN, "examples": ["invoice.*"]}),
+]
+Consumer = Annotated[
+    str, Field(strict=True, min_length=1, max_length=100), AfterValidator(_without_nul), Field(examples=["ledger"])
+]
+EventId = Annotated[str, Field(min_length=1, max_length=255), AfterValidator(_without_nul)]
+ReceiptInput = Annotated[
+    str, Field(strict=True), AfterValidator(_check_receipt_id), Field(json_schema_extra=id_schema(EXAMPLE_RECEIPT))
+]
+FilterText = Annotated[str, Field(min_length=1, max_length=300), AfterValidator(_without_nul)]
+
+
+def reject_null(value: object) -> object:
+    if value is None:
+        raise ValueError("Input cannot be null. Omit the field instead")
+    return value
+
+
+def request_config(example: JsonDict, *, nullable: Collection[str] = ()) -> ConfigDict:
+    """Return the configuration of a request model. Unknown fields are rejected, so that typos are not ignored.
+
+    None means "omitted" in these models, so the schema allows null only for the `nullable` fields.
+    """
+
+    def finish(schema: dict[str, Any]) -> None:
+        schema["examples"] = [example]
+        for name, field in schema["properties"].items():
+            if name not in nullable and "anyOf" in field:
+                (only,) = [each for each in field.pop("anyOf") if each != {"type": "null"}]
+                field.update(only)
+                del field["default"]
+
+    return ConfigDict(extra="forbid", json_schema_extra=finish)
+
+
+class PageQuery(BaseModel):
+    """The page of a list to return."""
+
+    limit: int = Field(
+        paging.DEFAULT_LIMIT, ge=1, le=paging.LARGEST_LIMIT, description="Maximum number of items to return."
+    )
+    cursor: str | None = Field(None, description="The `next_cursor` of the previous page.")
+
+
+@dataclass(frozen=True, slots=True)
+class Idempotent(Generic[M]):
+    """The result of a call that runs once per idempotency key.
+
+    `body` is the result as stored JSON. If `replayed` is true, an earlier call produced it and nothing was done again.
+    """
+
+    model: type[M]
+    body: bytes
+    replayed: bool
+
+    @property
+    def result(self) -> M:
+        return self.model.model_validate_json(self.body)

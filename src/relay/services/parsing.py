@@ -1,0 +1,111 @@
+"""Parse untyped input into the arguments of use cases, and build the errors for invalid input.
+
+A malformed id gets the same 404 as an id that does not exist. Error messages never repeat a submitted value.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TypeVar
+from uuid import UUID
+
+from pydantic import BaseModel, ValidationError
+from pydantic_core import ErrorDetails
+
+from relay.domain import ids
+from relay.domain.auth.source_names import InvalidName, check_tenant_id
+from relay.web.problems import MOST_FAULTS, ErrorCode, FieldFault, Refused, invalid, pointer, refuse
+
+M = TypeVar("M", bound=BaseModel)
+
+MAX_ECHOED_CHARACTERS = 40
+
+# An id can encode a time after the year 9999, but `datetime` cannot.
+_MAX_UNIX_MS = 253_402_300_799_999
+
+_RESOURCES = {ids.ENDPOINT: "endpoint", ids.RECEIPT: "receipt", ids.KEY: "key", ids.SOURCE: "source"}
+
+# Replacements for pydantic messages that use Python's terms instead of JSON's.
+_MESSAGES = {
+    "extra_forbidden": "Unknown field",
+    "model_attributes_type": "Input should be an object",
+    "model_type": "Input should be an object",
+    "dict_type": "Input should be an object",
+    "list_type": "Input should be an array",
+}
+
+
+def not_found(resource: str) -> Refused:
+    """Return the error for an id that does not exist or belongs to another tenant."""
+    return refuse(ErrorCode.NOT_FOUND, f"No {resource} with that id exists.")
+
+
+def invalid_field(field: str | None, detail: str) -> Refused:
+    """Return an `invalid` error for one field, or for the whole body if `field` is None."""
+    return invalid([FieldFault("" if field is None else pointer(field), detail)])
+
+
+def bad_filter(field: str, detail: str) -> Refused:
+    return refuse(ErrorCode.BAD_FILTER, f"{field}: {detail}")
+
+
+def parse_id(prefix: str, text: str) -> UUID:
+    """Parse an endpoint, receipt, key or source id. Raise `Refused` (`not_found`) if it is malformed."""
+    try:
+        parsed = ids.parse(prefix, text)
+    except ids.InvalidId:
+        raise not_found(_RESOURCES[prefix]) from None
+    if ids.unix_ms(parsed) > _MAX_UNIX_MS:
+        raise not_found(_RESOURCES[prefix])
+    return parsed
+
+
+def parse_delivery_id(text: str) -> UUID:
+    """Parse a delivery id, which is a UUID with dashes. Raise `Refused` (`not_found`) if it is malformed."""
+    try:
+        parsed = UUID(text)
+    except ValueError:
+        raise not_found("delivery") from None
+    if str(parsed) != text.lower():
+        raise not_found("delivery")
+    return parsed
+
+
+def parse_tenant_id(text: str) -> str:
+    try:
+        return check_tenant_id(text)
+    except InvalidName:
+        raise not_found("tenant") from None
+
+
+def parse_body(model: type[M], data: Mapping[str, object]) -> M:
+    """Validate a request model. Raise `Refused` (`invalid`) with a JSON pointer for each invalid field."""
+    try:
+        return model.model_validate(data)
+    except ValidationError as error:
+        raise body_error(error.errors()) from None
+
+
+def parse_filter(model: type[M], data: Mapping[str, object]) -> M:
+    """Validate a query or filter model. Raise `Refused` (`bad_filter`) if it is invalid."""
+    try:
+        return model.model_validate(data)
+    except ValidationError as error:
+        raise filter_error(error.errors()) from None
+
+
+def body_error(errors: Sequence[ErrorDetails]) -> Refused:
+    return invalid(FieldFault(pointer(*error["loc"]), _message(error)) for error in errors)
+
+
+def filter_error(errors: Sequence[ErrorDetails]) -> Refused:
+    details = (f"{'.'.join(map(_escape, error['loc']))}: {_message(error)}" for error in errors[:MOST_FAULTS])
+    return refuse(ErrorCode.BAD_FILTER, "; ".join(detail.removeprefix(": ") for detail in details))
+
+
+def _message(error: ErrorDetails) -> str:
+    return _MESSAGES.get(error["type"], error["msg"]).removeprefix("Value error, ")
+
+
+def _escape(part: str | int) -> str:
+    return ascii(part[:MAX_ECHOED_CHARACTERS])[1:-1] if isinstance(part, str) else str(part)

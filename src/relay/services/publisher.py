@@ -1,0 +1,54 @@
+"""The interface through which use cases append events to the journal. The gateway implements it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Protocol
+from uuid import UUID
+
+from pydantic import BaseModel
+
+from relay.domain.events.schema import SchemaName
+from relay.services.fields import Idempotent
+from relay.services.readiness import DurabilityShown
+from relay.web.auth.caller import Caller
+
+
+@dataclass(frozen=True, slots=True)
+class NewEvent:
+    """An event to publish. `idempotency_key` also becomes its id. `schema` overrides its type's newest schema."""
+
+    type: str
+    payload: bytes
+    content_type: str = "application/json"
+    idempotency_key: str | None = None
+    schema: SchemaName | None = None
+
+
+class AcceptedDelivery(BaseModel):
+    """A delivery that was created for an event."""
+
+    id: str
+    endpoint_id: str
+    consumer: str
+
+
+class EventAccepted(BaseModel):
+    """The receipt for a durably stored event."""
+
+    receipt_id: str
+    event_id: str
+    journal_pos: str
+    received_at: str
+    durability: DurabilityShown
+    deliveries: list[AcceptedDelivery]
+
+
+class Publisher(Protocol):
+    """Appends events to the journal. Both methods return once the quorum has the event, or raise `Refused`."""
+
+    async def publish(self, caller: Caller, event: NewEvent) -> Idempotent[EventAccepted]:
+        """Validate an event and route it to every subscribed endpoint."""
+
+    async def publish_to(self, caller: Caller, event: NewEvent, endpoint: UUID) -> Idempotent[EventAccepted]:
+        """Send an event that Relay generated to one endpoint, without validating or routing it."""

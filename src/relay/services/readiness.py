@@ -1,0 +1,181 @@
+"""Check whether events can be accepted and delivered.
+
+Concurrent callers share one round of checks, and results are cached to limit database load. The ingest checks can run
+alone, so that a blocked delivery queue does not delay them.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping
+
+from pydantic import BaseModel, Field
+
+from relay.domain.runtime import Ambient
+from relay.store.db.errors import CannotWrite, StoreUnavailable
+from relay.store.maintenance.health import DISPATCHER, Health
+from relay.store.queue.deliveries import FIRST_LANE
+from relay.store.replication.barrier import Barrier
+
+CHECK_SECONDS = 2.0
+"""A check fails if it takes longer than this."""
+
+DISPATCHER_SECONDS = 30.0
+"""The maximum age of the latest dispatcher heartbeat."""
+
+REST_SECONDS = 1.0
+LONGEST_REST_SECONDS = 5.0
+REST = 50
+"""A result is cached for this multiple of the time it took, within the bounds above. The checks take 2 ms with a few
+busy endpoint queues, and 80 ms with 10,000, which gives 4 s.
+"""
+
+OK = "ok"
+
+
+Checks = Mapping[str, str]
+
+
+class Readiness:
+    """The readiness checks of one process.
+
+    `intake` uses the ingest connections. `health` uses its own, because a lock can block its queue check.
+    `late_seconds` is how overdue the oldest due delivery may be.
+    """
+
+    def __init__(
+        self, *, health: Health, intake: Health, barrier: Barrier, ambient: Ambient, late_seconds: float
+    ) -> None:
+        self._health = health
+        self._intake = intake
+        self._barrier = barrier
+        self._late_seconds = late_seconds
+        self._whole = _Round(self._check, ambient, self._is_missing)
+        self._part = _Round(self._check_intake, ambient, self._is_missing)
+        self._looked_until = FIRST_LANE
+        self._late_so_far = self._late_before = 0.0
+
+    async def checks(self) -> Checks:
+        """Return `ok` or a problem for each check. Results are cached briefly, or until the quorum changes."""
+        return await self._whole.answer()
+
+    async def checks_of_intake(self) -> Checks:
+        """Return only the checks that determine whether an event can be accepted."""
+        return await self._part.answer()
+
+    def _is_missing(self) -> bool:
+        return self._barrier.missing is not None
+
+    async def _check(self) -> Checks:
+        taken, dispatcher, queue = await asyncio.gather(
+            self._taken(self._health), _checked(self._dispatcher()), _checked(self._queue())
+        )
+        return {**taken, "dispatcher": dispatcher, "queue": queue}
+
+    async def _check_intake(self) -> Checks:
+        return await self._taken(self._intake)
+
+    async def _taken(self, health: Health) -> Checks:
+        database, journal = await asyncio.gather(_checked(self._database(health)), _checked(self._journal()))
+        if journal == OK and not self._barrier.standbys_needed:
+            journal = database  # With a quorum of one, the journal is available whenever the database is.
+        return {"database": database, "journal": journal}
+
+    async def _database(self, health: Health) -> str:
+        await health.writes()
+        return OK
+
+    async def _journal(self) -> str:
+        if await self._barrier.confirmed(now=True):
+            return OK
+        return self._barrier.missing or OK
+
+    async def _dispatcher(self) -> str:
+        ago = await self._health.seconds_since(DISPATCHER)
+        if ago is None:
+            return "no dispatcher has ever reported; start one with `relay dispatcher`"
+        if ago > DISPATCHER_SECONDS:
+            return f"no dispatcher has reported for {ago:.0f} s"
+        return OK
+
+    async def _queue(self) -> str:
+        late = await self._lateness()
+        if late > self._late_seconds:
+            return (
+                f"the oldest due delivery is {late:.0f} s late; RELAY_READY_LATE_SECS allows {self._late_seconds:g} s"
+            )
+        return OK
+
+    async def _lateness(self) -> float:
+        """Return how overdue the oldest due delivery is, in seconds.
+
+        With many endpoint queues, each call scans the next portion and uses earlier results for the rest.
+        """
+        look = await self._health.look_for_late(self._looked_until)
+        self._late_so_far = max(self._late_so_far, look.late or 0.0)
+        found = max(self._late_so_far, self._late_before)
+        if look.go_on_behind is None:
+            found = self._late_so_far if self._looked_until == FIRST_LANE else found
+            self._late_before, self._late_so_far = self._late_so_far, 0.0
+        self._looked_until = look.go_on_behind or FIRST_LANE
+        return found
+
+
+class _Round:
+    """A cached round of checks. The result expires early if `is_missing`, the quorum's state, changes."""
+
+    def __init__(
+        self, check: Callable[[], Awaitable[Checks]], ambient: Ambient, is_missing: Callable[[], bool]
+    ) -> None:
+        self._check = check
+        self._ambient = ambient
+        self._is_missing = is_missing
+        self._task: asyncio.Task[Checks] | None = None
+        self._good_until = 0.0
+        self._was_missing = False
+
+    async def answer(self) -> Checks:
+        """Return the running or cached round's result, or start a new round."""
+        if self._task is None or (self._task.done() and not self._is_good()):
+            self._task = asyncio.create_task(self._run(), name="readiness")
+        # A canceled caller must not cancel the round for the others.
+        return await asyncio.shield(self._task)
+
+    def _is_good(self) -> bool:
+        return self._ambient.monotonic() < self._good_until and self._was_missing == self._is_missing()
+
+    async def _run(self) -> Checks:
+        began = self._ambient.monotonic()
+        try:
+            return await self._check()
+        finally:
+            ended = self._ambient.monotonic()
+            self._was_missing = self._is_missing()
+            self._good_until = ended + min(max(REST_SECONDS, REST * (ended - began)), LONGEST_REST_SECONDS)
+
+
+async def _checked(check: Awaitable[str]) -> str:
+    try:
+        async with asyncio.timeout(CHECK_SECONDS):
+            return await check
+    except TimeoutError:
+        return f"the database did not respond within {CHECK_SECONDS:g} s"
+    except CannotWrite:
+        return "the database cannot write: its disk is full, or it is a standby"
+    except StoreUnavailable:
+        return "the database does not respond"
+
+
+class DurabilityShown(BaseModel):
+    """How many copies of the journal must confirm an event before Relay returns 202, and how many exist."""
+
+    confirmed: int = Field(examples=[1])
+    of: int = Field(examples=[1])
+
+
+class ReadinessShown(BaseModel):
+    """Whether Relay can accept and deliver events. Each check is `ok` or a description of the problem."""
+
+    ready: bool = Field(examples=[True])
+    checks: dict[str, str] = Field(examples=[{"database": OK, "journal": OK, "dispatcher": OK, "queue": OK}])
+    durability: DurabilityShown

@@ -1,0 +1,225 @@
+"""Request and response models for receipts, deliveries and attempts. None contains a payload or a credential."""
+
+from __future__ import annotations
+
+from typing import Literal, Self
+
+from pydantic import BaseModel, Field, field_validator, model_validator
+
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.events.receipt import Boundary, ReceiptOutcome, TimelineWhat
+from relay.services.fields import (
+    CONSUMER_HELP,
+    EXAMPLE_DELIVERY,
+    Consumer,
+    DeliveryText,
+    EndpointText,
+    ReceiptText,
+    Timestamp,
+    reject_null,
+    request_config,
+)
+
+Status = Literal["pending", "in_flight", "delivered", "dead"]
+
+EndpointNow = Literal["active", "paused", "disabled", "removed"]
+"""The current state of a delivery's endpoint, which determines the effect of a re-drive."""
+
+
+class DeliveryShown(BaseModel):
+    """The delivery of an event to one endpoint."""
+
+    id: DeliveryText
+    endpoint_id: EndpointText
+    consumer: str = Field(examples=["ledger"])
+    endpoint_state: EndpointNow
+    status: Status = Field(examples=["delivered"])
+    attempts: int = Field(description="The number of attempts across all generations.", examples=[1])
+    generation: int
+    acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
+    next_attempt_at: Timestamp | None = Field(
+        description="When the next attempt is due. Null if none is scheduled or the endpoint is blocked indefinitely."
+    )
+    waiting_for: str | None = Field(description="`retry`, `ack`, the limit that blocks the delivery, or null.")
+    reason: DeadReason | None = Field(description="Why it is a dead letter.")
+    boundary: Boundary = Field(
+        description="The stage that the delivery must pass next, or where it ended.", examples=["B4"]
+    )
+    last_error: str | None
+    redriven_at: Timestamp | None = Field(
+        description="When it was last re-driven, on request or because no acknowledgment arrived."
+    )
+    discarded_at: Timestamp | None = Field(description="When the dead letter was discarded.")
+
+
+class DeliveryListed(DeliveryShown):
+    """A delivery and its receipt's id."""
+
+    receipt_id: ReceiptText
+
+
+class DeliveryPage(BaseModel):
+    """A page of an endpoint's deliveries, newest first."""
+
+    data: list[DeliveryListed]
+    next_cursor: str | None
+
+
+class Moment(BaseModel):
+    """An entry in a receipt's timeline. `at_ms` is measured from when the request arrived."""
+
+    boundary: Boundary
+    what: TimelineWhat
+    at_ms: float = Field(examples=[0.2])
+    consumer: str | None
+    delivery_id: DeliveryText | None = Field(
+        description="Identifies the delivery, because a removed endpoint can have the same `consumer` name."
+    )
+
+
+class ReceiptShown(BaseModel):
+    """An event's status, deliveries and timeline."""
+
+    receipt_id: ReceiptText
+    event_id: str = Field(examples=["invoice-4711-paid"])
+    type: str = Field(examples=["invoice.paid"])
+    schema_: str | None = Field(serialization_alias="schema")
+    tenant: str = Field(examples=["acct_default"])
+    source: str = Field(examples=["anonymous"])
+    received_at: Timestamp
+    journal_pos: str = Field(examples=["p06:18442913"])
+    content_type: str = Field(examples=["application/json"])
+    payload_sha256: str = Field(examples=["9b1d5c1f0a7e4c3b..."])
+    payload_bytes: int = Field(examples=[58])
+    rules_version: int = Field(examples=[3])
+    state: Literal["open", "closed"] = Field(
+        description="`open` until every delivery is acknowledged or discarded, then `closed`.", examples=["closed"]
+    )
+    outcome: ReceiptOutcome | None = Field(examples=["delivered"])
+    reason: DeadReason | None = Field(description="`no_route` if the event matched no endpoint.")
+    closed_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
+    delivery_count: int = Field(
+        description="The total number of deliveries. Lists include only the first 100 per receipt.", examples=[1]
+    )
+    discarded: int = Field(description="How many of its dead letters were discarded.")
+    deliveries: list[DeliveryShown]
+    timeline: list[Moment]
+
+
+class ReceiptPage(BaseModel):
+    """A page of receipts, newest first."""
+
+    data: list[ReceiptShown]
+    next_cursor: str | None
+
+
+class ReceiptToRedrive(BaseModel):
+    """Selects the deliveries to re-drive: all unacknowledged ones, or the one to a single endpoint."""
+
+    model_config = request_config({"consumer": "ledger"})
+
+    consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
+
+    @field_validator("consumer", mode="before")
+    @classmethod
+    def _not_null(cls, value: object) -> object:
+        return reject_null(value)
+
+
+class RedrivenShown(BaseModel):
+    """A delivery that was re-driven."""
+
+    id: DeliveryText
+    endpoint_id: EndpointText
+    consumer: str = Field(examples=["ledger"])
+    generation: int = Field(
+        description="How many times it has been re-driven. 0 if the event was just routed to this endpoint.",
+        examples=[1],
+    )
+
+
+class ReceiptRedriven(BaseModel):
+    """The deliveries that were re-driven. The list is empty if there was nothing to send."""
+
+    receipt_id: ReceiptText
+    redriven: list[RedrivenShown]
+
+
+class AckGiven(BaseModel):
+    """The delivery to acknowledge. Set either `delivery_id` or `consumer`."""
+
+    model_config = request_config({"delivery_id": EXAMPLE_DELIVERY})
+
+    delivery_id: DeliveryText | None = Field(
+        None, description="The value of the delivery's `Relay-Delivery-Id` header."
+    )
+    consumer: Consumer | None = Field(None, description="The name of the endpoint, which may have been removed.")
+
+    @field_validator("delivery_id", "consumer", mode="before")
+    @classmethod
+    def _not_null(cls, value: object) -> object:
+        return reject_null(value)
+
+    @model_validator(mode="after")
+    def _one_of_them(self) -> Self:
+        if (self.delivery_id is None) == (self.consumer is None):
+            raise ValueError("Set either delivery_id or consumer, but not both")
+        return self
+
+
+class AckShown(BaseModel):
+    """An acknowledged delivery and the state of its receipt."""
+
+    receipt_id: ReceiptText
+    delivery_id: DeliveryText
+    endpoint_id: EndpointText
+    consumer: str = Field(examples=["ledger"])
+    acked_at: Timestamp = Field(description="When it was first acknowledged.")
+    state: Literal["open", "closed"] = Field(examples=["closed"])
+    outcome: ReceiptOutcome | None = Field(examples=["delivered"])
+
+
+class AttemptShown(BaseModel):
+    """An attempt, or a deferral (`deferred`) caused by a limit. A deferral has the previous attempt's number and
+    appears once the limit lifts. `at` is when the request was sent, `wait_ms` after the claim. Durations are in
+    milliseconds.
+    """
+
+    attempt: int = Field(examples=[1])
+    generation: int
+    at: Timestamp
+    outcome_class: OutcomeClass
+    reason: str | None = Field(examples=["accepted"])
+    deferred_for_ms: int | None
+    status_code: int | None = Field(examples=[200])
+    error_class: str | None
+    snippet: str | None = Field(examples=["thanks"])
+    wait_ms: float | None = Field(examples=[1.2])
+    connect_ms: float | None = Field(examples=[8.4])
+    send_ms: float | None = Field(examples=[0.2])
+    first_byte_ms: float | None = Field(examples=[21.7])
+    total_ms: float | None = Field(examples=[31.0])
+    display_url: str | None = Field(examples=["https://ledger.example.com/hooks/relay"])
+
+
+class DeliveryDetail(BaseModel):
+    """A delivery and all of its attempts, oldest first."""
+
+    id: DeliveryText
+    receipt_id: ReceiptText
+    endpoint_id: EndpointText
+    consumer: str = Field(examples=["ledger"])
+    endpoint_state: EndpointNow
+    status: Status = Field(examples=["delivered"])
+    attempt_count: int = Field(examples=[1])
+    generation: int
+    acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
+    next_attempt_at: Timestamp | None
+    waiting_for: str | None
+    reason: DeadReason | None
+    boundary: Boundary = Field(examples=["B4"])
+    last_error: str | None
+    redriven_at: Timestamp | None
+    discarded_at: Timestamp | None
+    attempts: list[AttemptShown]

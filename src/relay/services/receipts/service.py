@@ -1,0 +1,140 @@
+"""Read receipts, payloads and deliveries, and acknowledge deliveries."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import Literal
+from uuid import UUID
+
+from pydantic import Field
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.services.context import Context, command, known_consumer, query
+from relay.services.fields import (
+    CONSUMER_HELP,
+    TYPE_HELP,
+    Consumer,
+    EventId,
+    PageQuery,
+    TimestampInput,
+    TypePattern,
+    isoformat,
+)
+from relay.services.parsing import not_found, parse_delivery_id
+from relay.services.receipts.models import AckGiven, AckShown, DeliveryDetail, ReceiptPage, ReceiptShown
+from relay.services.receipts.views import show_delivery, show_receipt
+from relay.store.db.filters import ReceiptFilter
+from relay.store.history.listing import MOST_DELIVERIES, NEWEST
+from relay.store.history.receipts import Payload, ReceiptView
+from relay.store.queue.acks import AckWanted
+from relay.web import paging, timestamps
+from relay.web.bodies import Disconnected
+from relay.web.problems import ErrorCode, refuse
+
+
+class ReceiptQuery(PageQuery):
+    """A filter for listing receipts."""
+
+    state: Literal["open", "closed"] | None = Field(
+        None, description="Filter by state.", json_schema_extra={"example": "open"}
+    )
+    type: TypePattern | None = Field(None, description=TYPE_HELP)
+    event_id: EventId | None = Field(None, description="Filter by event id, whether you or Relay assigned it.")
+    consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
+    since: TimestampInput | None = Field(None, description="Only events received at or after this time (RFC 3339).")
+    until: TimestampInput | None = Field(None, description="Only events received before this time (RFC 3339).")
+    deliveries: int = Field(
+        MOST_DELIVERIES, ge=0, le=MOST_DELIVERIES, description="Maximum number of deliveries to include per receipt."
+    )
+
+
+@query()
+async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
+    is_open = None if params.state is None else params.state == "open"
+    matching = ReceiptFilter(
+        open=is_open,
+        type=params.type,
+        event_id=params.event_id,
+        consumer=params.consumer,
+        since=params.since,
+        until=params.until,
+    )
+    state = None if is_open is None else str(is_open)
+    bound_to = (state, params.type, params.event_id, params.consumer, isoformat(params.since), isoformat(params.until))
+    listing = paging.Listing("receipts", paging.BY_ID, bound_to)
+    before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    async with known_consumer(ctx, params.consumer):
+        page = await ctx.deps.history.receipts(
+            ctx.tenant, matching, before=before, limit=params.limit, deliveries=params.deliveries
+        )
+    return ReceiptPage(
+        data=[_show(ctx, receipt) for receipt in page.items],
+        next_cursor=None if page.next is None else listing.write_cursor(page.next),
+    )
+
+
+@query()
+async def get_receipt(ctx: Context, receipt_id: UUID) -> ReceiptShown:
+    return _show(ctx, await ctx.deps.receipts.get(ctx.tenant, receipt_id))
+
+
+@query()
+async def wait_for_receipt(
+    ctx: Context, receipt_id: UUID, seconds: float, until_disconnected: Callable[[], Awaitable[None]]
+) -> ReceiptShown:
+    """Return the receipt when it closes or after `seconds`. Raise `Disconnected` if the client disconnects first."""
+    receipt = await ctx.deps.receipts.get(ctx.tenant, receipt_id)
+    if receipt is not None and receipt.outcome is None:
+        disconnected = asyncio.ensure_future(until_disconnected())
+        try:
+            await ctx.deps.receipt_watcher.until_closed(receipt_id, seconds=seconds, gone=disconnected)
+            if disconnected.done():
+                raise Disconnected
+        finally:
+            disconnected.cancel()
+        receipt = await ctx.deps.receipts.get(ctx.tenant, receipt_id)
+    return _show(ctx, receipt)
+
+
+@query()
+async def get_payload(ctx: Context, receipt_id: UUID) -> Payload:
+    payload = await ctx.deps.receipts.payload(ctx.tenant, receipt_id)
+    if payload is None:
+        raise not_found("receipt")
+    return payload
+
+
+@query()
+async def get_delivery(ctx: Context, delivery_id: UUID) -> DeliveryDetail:
+    delivery = await ctx.deps.receipts.delivery(ctx.tenant, delivery_id)
+    if delivery is None:
+        raise not_found("delivery")
+    return show_delivery(delivery, await ctx.deps.receipts.attempts(delivery))
+
+
+@command(Scope.INGEST)
+async def acknowledge(ctx: Context, receipt_id: UUID, given: AckGiven) -> AckShown:
+    """Acknowledge a delivery. Repeating the call changes nothing and returns the same result."""
+    delivery = None if given.delivery_id is None else parse_delivery_id(given.delivery_id)
+    ack = await ctx.deps.ack_batcher.take(AckWanted(ctx.tenant, receipt_id, delivery, given.consumer))
+    if ack is None and delivery is None:
+        raise refuse(ErrorCode.NOT_FOUND, "The receipt has no delivery to an endpoint with that name.")
+    if ack is None:
+        raise not_found("delivery")
+    return AckShown(
+        receipt_id=ids.write(ids.RECEIPT, receipt_id),
+        delivery_id=str(ack.delivery_id),
+        endpoint_id=ids.write(ids.ENDPOINT, ack.endpoint_id),
+        consumer=ack.consumer,
+        acked_at=timestamps.write(ack.acked_at),
+        state="open" if ack.outcome is None else "closed",
+        outcome=ack.outcome,
+    )
+
+
+def _show(ctx: Context, receipt: ReceiptView | None) -> ReceiptShown:
+    if receipt is None:
+        raise not_found("receipt")
+    return show_receipt(receipt, confirmed_by_commit=not ctx.deps.barrier.standbys_needed)

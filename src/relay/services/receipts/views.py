@@ -1,0 +1,195 @@
+"""Convert stored receipts and deliveries into response models. Timelines contain only recorded times."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from datetime import datetime
+from typing import Any
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.domain.delivery.outcome import DeferralReason
+from relay.domain.endpoints.config import EndpointState
+from relay.domain.events import receipt
+from relay.domain.events.receipt import Boundary, TimelineWhat
+from relay.services.receipts.models import (
+    AttemptShown,
+    DeliveryDetail,
+    DeliveryListed,
+    DeliveryShown,
+    Moment,
+    ReceiptShown,
+)
+from relay.store.history.receipts import AttemptView, DeliveryView, ReceiptView
+from relay.web import timestamps
+
+WAITS_FOR_RETRY = "retry"
+WAITS_FOR_ACK = "ack"
+
+
+def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShown:
+    """Return a receipt with its deliveries and timeline.
+
+    If standbys must confirm events, the timeline omits the confirmation. Recording it would cost a second write per
+    event.
+    """
+    return ReceiptShown(
+        receipt_id=ids.write(ids.RECEIPT, view.id),
+        event_id=view.event_id,
+        type=view.type,
+        schema_=view.schema,
+        tenant=view.tenant,
+        source=view.source,
+        received_at=timestamps.write(view.received_at),
+        journal_pos=str(view.position),
+        content_type=view.content_type,
+        payload_sha256=view.payload_sha256.hex(),
+        payload_bytes=view.payload_bytes,
+        rules_version=view.rules_version,
+        state="open" if view.outcome is None else "closed",
+        outcome=view.outcome,
+        reason=view.reason,
+        closed_at=timestamps.write_optional(view.closed_at),
+        delivery_count=view.expected,
+        discarded=view.discarded,
+        deliveries=[DeliveryShown(**_shared(each), attempts=each.attempts) for each in view.deliveries],
+        timeline=[
+            _shown_moment(entry)
+            for entry in receipt.timeline(view.received_at, _moments(view, confirmed_by_commit=confirmed_by_commit))
+        ],
+    )
+
+
+def show_delivery(view: DeliveryView, attempts: Iterable[AttemptView]) -> DeliveryDetail:
+    return DeliveryDetail(
+        **_shared(view),
+        receipt_id=ids.write(ids.RECEIPT, view.receipt_id),
+        attempt_count=view.attempts,
+        attempts=[_attempt(attempt) for attempt in attempts],
+    )
+
+
+def list_delivery(view: DeliveryView) -> DeliveryListed:
+    return DeliveryListed(**_shared(view), attempts=view.attempts, receipt_id=ids.write(ids.RECEIPT, view.receipt_id))
+
+
+def waiting_for(view: DeliveryView) -> str | None:
+    """Return the reason why a delivery is waiting, or None if it is not."""
+    if view.status is DeliveryStatus.IN_FLIGHT:
+        return WAITS_FOR_ACK if view.awaits_ack else None
+    if view.status is not DeliveryStatus.PENDING:
+        return None
+    if view.endpoint_state is not EndpointState.ACTIVE:
+        # A disabled endpoint is treated as paused: both hold deliveries until they are resumed.
+        return DeferralReason.PAUSED
+    if view.held_reason is not None and (view.held_until is None or view.held_until > view.due_at):
+        return view.held_reason
+    return WAITS_FOR_RETRY if view.attempts else None
+
+
+def next_attempt_at(view: DeliveryView) -> datetime | None:
+    """Return the later of the due time and the time when the endpoint is unblocked, or None if that is unknown."""
+    if view.status is not DeliveryStatus.PENDING or view.endpoint_state is not EndpointState.ACTIVE:
+        return None
+    if view.held_reason == DeferralReason.ENDPOINT_CONCURRENCY and view.held_until is None:
+        return None
+    return max(view.due_at, view.held_until or view.due_at)
+
+
+def boundary(view: DeliveryView) -> Boundary:
+    """Return B4 if the endpoint has received the event, and B3 otherwise."""
+    return Boundary.B4 if view.status is DeliveryStatus.DELIVERED or view.was_received else Boundary.B3
+
+
+def _shared(view: DeliveryView) -> dict[str, Any]:
+    return {
+        "id": str(view.id),
+        "endpoint_id": ids.write(ids.ENDPOINT, view.endpoint_id),
+        "consumer": view.consumer,
+        "endpoint_state": "removed" if view.endpoint_removed else view.endpoint_state.value,
+        "status": view.status.value,
+        "generation": view.generation,
+        "acked_at": timestamps.write_optional(view.acked_at),
+        "next_attempt_at": timestamps.write_optional(next_attempt_at(view)),
+        "waiting_for": waiting_for(view),
+        "reason": view.dead_reason,
+        "boundary": boundary(view),
+        "last_error": view.last_error,
+        "redriven_at": timestamps.write_optional(view.redriven_at),
+        "discarded_at": timestamps.write_optional(view.discarded_at),
+    }
+
+
+def _shown_moment(entry: receipt.TimelineEntry) -> Moment:
+    return Moment(
+        boundary=entry.boundary,
+        what=entry.what,
+        at_ms=round(entry.at_ms, 3),
+        consumer=entry.consumer,
+        delivery_id=None if entry.delivery_id is None else str(entry.delivery_id),
+    )
+
+
+def _moments(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterator[receipt.Moment]:
+    yield receipt.Moment(TimelineWhat.CHECKED, receipt.after(view.received_at, view.checked_us))
+    yield receipt.Moment(TimelineWhat.RECEIPT_ASSIGNED, receipt.after(view.received_at, view.assigned_us))
+    yield receipt.Moment(TimelineWhat.COMMITTED, view.committed_at)
+    if confirmed_by_commit:
+        # With a quorum of one, the commit is also the confirmation and the time of the 202.
+        yield receipt.Moment(TimelineWhat.CONFIRMED, view.committed_at)
+        yield receipt.Moment(TimelineWhat.ACCEPTED, view.committed_at)
+    yield from _routing(view)
+    yield from _past(view)
+    told = {ended.redriven_at for ended in view.past} | {view.routed_at}
+    for delivery in view.deliveries:
+        if view.routed_at is not None:
+            yield receipt.Moment(TimelineWhat.REDRIVEN, view.routed_at, delivery.consumer, delivery.id)
+        # The re-drive that started the current generation was already listed with the previous generation.
+        if delivery.redriven_at is not None and delivery.redriven_at not in told:
+            yield receipt.Moment(TimelineWhat.REDRIVEN, delivery.redriven_at, delivery.consumer, delivery.id)
+        if delivery.acked_at is not None:
+            yield receipt.Moment(TimelineWhat.ACKED, delivery.acked_at, delivery.consumer, delivery.id)
+        if delivery.dead_at is not None:
+            yield receipt.Moment(TimelineWhat.DEAD_LETTERED, delivery.dead_at, delivery.consumer, delivery.id)
+    if view.closed_at is not None:
+        yield receipt.Moment(TimelineWhat.CLOSED, view.closed_at)
+
+
+def _past(view: ReceiptView) -> Iterator[receipt.Moment]:
+    """Yield the timeline entries of earlier generations."""
+    consumers = {delivery.id: delivery.consumer for delivery in view.deliveries}
+    for ended in view.past:
+        consumer = consumers[ended.delivery_id]
+        if ended.dead_at is not None:
+            yield receipt.Moment(TimelineWhat.DEAD_LETTERED, ended.dead_at, consumer, ended.delivery_id)
+        if ended.acked_at is not None:
+            yield receipt.Moment(TimelineWhat.ACKED, ended.acked_at, consumer, ended.delivery_id)
+        yield receipt.Moment(TimelineWhat.REDRIVEN, ended.redriven_at, consumer, ended.delivery_id)
+
+
+def _routing(view: ReceiptView) -> Iterator[receipt.Moment]:
+    """Yield the routing result at commit time. An event that matched nothing got its deliveries from a re-drive."""
+    if view.expected and view.routed_at is None:
+        yield receipt.Moment(TimelineWhat.ROUTED, view.committed_at)
+    elif view.routed_at is not None or view.reason is not None:
+        yield receipt.Moment(TimelineWhat.DEAD_LETTERED, view.committed_at)
+
+
+def _attempt(view: AttemptView) -> AttemptShown:
+    return AttemptShown(
+        attempt=view.attempt,
+        generation=view.generation,
+        at=timestamps.write(view.at),
+        outcome_class=view.outcome_class,
+        reason=view.reason,
+        deferred_for_ms=view.deferred_for_ms,
+        status_code=view.status_code,
+        error_class=view.error_class,
+        snippet=view.snippet,
+        wait_ms=view.wait_ms,
+        connect_ms=view.connect_ms,
+        send_ms=view.send_ms,
+        first_byte_ms=view.first_byte_ms,
+        total_ms=view.total_ms,
+        display_url=view.display_url,
+    )

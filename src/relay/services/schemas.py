@@ -1,0 +1,157 @@
+"""Store and list the JSON Schemas of event types. A schema is always returned as the exact bytes that were stored."""
+
+from __future__ import annotations
+
+import hashlib
+from dataclasses import dataclass
+from typing import Annotated
+
+from pydantic import BaseModel, Field
+
+from relay.domain.events.schema import LARGEST_NUMBER, InvalidSchemaName, SchemaName, read_name, write_number
+from relay.sandbox.pool import BeyondBounds, Weighed
+from relay.services.context import Context, command, query
+from relay.services.fields import PageQuery, Timestamp
+from relay.services.parsing import invalid_field
+from relay.store.db.errors import CatalogueFull
+from relay.store.journal.schemas import EventType, ListedSchema
+from relay.web import paging, timestamps
+from relay.web.problems import ErrorCode, invalid, refuse
+
+VersionText = Annotated[str, Field(json_schema_extra={"pattern": "^v[1-9][0-9]{0,8}$", "examples": ["v3"]})]
+
+
+class SchemaShown(BaseModel):
+    """A schema's metadata."""
+
+    name: str = Field(
+        description="The value to use in `Relay-Schema`.", json_schema_extra={"examples": ["invoice.refunded/v3"]}
+    )
+    type: str = Field(examples=["invoice.refunded"])
+    version: VersionText
+    size_bytes: int = Field(examples=[171])
+    sha256: str = Field(description="The SHA-256 of the schema, in hexadecimal.", examples=["4f0c1e7ab2d39c55..."])
+    created_at: Timestamp
+
+    @classmethod
+    def of(cls, schema: ListedSchema) -> SchemaShown:
+        return cls(
+            name=str(schema.name),
+            type=schema.name.type,
+            version=write_number(schema.name.number),
+            size_bytes=schema.size,
+            sha256=schema.sha256.hex(),
+            created_at=timestamps.write(schema.created_at),
+        )
+
+
+class SchemaPage(BaseModel):
+    """A page of schemas."""
+
+    data: list[SchemaShown]
+    next_cursor: str | None
+
+
+class EventTypeShown(BaseModel):
+    """An event type that has schemas."""
+
+    type: str = Field(examples=["invoice.refunded"])
+    newest: VersionText = Field(description="The version that is used unless the sender selects another.")
+    versions: list[VersionText] = Field(examples=[["v1", "v2", "v3"]])
+
+    @classmethod
+    def of(cls, event_type: EventType) -> EventTypeShown:
+        versions = [write_number(number) for number in event_type.numbers]
+        return cls(type=event_type.type, newest=versions[-1], versions=versions)
+
+
+class EventTypePage(BaseModel):
+    """A page of event types."""
+
+    data: list[EventTypeShown]
+    next_cursor: str | None
+
+
+class SchemaQuery(PageQuery):
+    """A filter for listing schemas."""
+
+    type: str | None = Field(None, description="Filter by event type.")
+
+
+@dataclass(frozen=True, slots=True)
+class SchemaSaved:
+    """A stored schema. `is_new` is false if the same bytes were already stored."""
+
+    schema: SchemaShown
+    is_new: bool
+
+
+MOST_SCHEMA_BYTES = 128 * 1024
+
+_VERSION_BYTES = 4
+
+
+@command()
+async def put_schema(ctx: Context, event_type: str, version: str, text: bytes) -> SchemaSaved:
+    """Compile and store a schema version. A stored version never changes."""
+    try:
+        name = read_name(f"{event_type}/{version}")
+    except InvalidSchemaName as error:
+        raise invalid_field(None, str(error)) from None
+    if len(text) > MOST_SCHEMA_BYTES:
+        detail = f"A schema can be at most {MOST_SCHEMA_BYTES} bytes."
+        raise refuse(ErrorCode.PAYLOAD_TOO_LARGE, detail, limit_bytes=MOST_SCHEMA_BYTES)
+    try:
+        compiled = await ctx.deps.judge.weigh(ctx.tenant, text)
+    except BeyondBounds:
+        raise invalid_field(None, "The schema takes too much time or memory to compile. Simplify it.") from None
+    if not isinstance(compiled, Weighed):
+        raise invalid(compiled)
+    try:
+        put = await ctx.schemas.put(ctx.tenant, name, text)
+    except CatalogueFull as error:
+        raise invalid_field(None, str(error)) from None
+    if put.stored.text != text:
+        raise refuse(ErrorCode.SCHEMA_EXISTS, f"{name} already exists with different content. Create a new version.")
+    listed = ListedSchema(name, len(text), hashlib.sha256(text).digest(), put.stored.created_at)
+    return SchemaSaved(SchemaShown.of(listed), put.is_new)
+
+
+@query()
+async def get_schema(ctx: Context, event_type: str, version: str) -> bytes:
+    try:
+        stored = await ctx.schemas.read(ctx.tenant, read_name(f"{event_type}/{version}"))
+    except InvalidSchemaName:
+        stored = None
+    if stored is None:
+        raise refuse(ErrorCode.NOT_FOUND, "No schema with that type and version exists.")
+    return stored.text
+
+
+@query()
+async def list_schemas(ctx: Context, params: SchemaQuery) -> SchemaPage:
+    listing = paging.Listing("schemas", paging.Places(_encode_name, _decode_name), (params.type,))
+    after = SchemaName("", 0) if params.cursor is None else listing.read_cursor(params.cursor)
+    rows = await ctx.schemas.page(ctx.tenant, after=after, event_type=params.type, limit=params.limit + 1)
+    schemas, cursor = listing.page(rows, params.limit, lambda row: row.name)
+    return SchemaPage(data=[SchemaShown.of(row) for row in schemas], next_cursor=cursor)
+
+
+@query()
+async def list_event_types(ctx: Context, params: PageQuery) -> EventTypePage:
+    listing: paging.Listing[str] = paging.Listing("event types", paging.Places(str.encode, bytes.decode))
+    after = "" if params.cursor is None else listing.read_cursor(params.cursor)
+    rows = await ctx.schemas.event_types(ctx.tenant, after=after, limit=params.limit + 1)
+    types, cursor = listing.page(rows, params.limit, lambda row: row.type)
+    return EventTypePage(data=[EventTypeShown.of(row) for row in types], next_cursor=cursor)
+
+
+def _encode_name(name: SchemaName) -> bytes:
+    return name.number.to_bytes(_VERSION_BYTES, "big") + name.type.encode()
+
+
+def _decode_name(raw: bytes) -> SchemaName:
+    number = int.from_bytes(raw[:_VERSION_BYTES], "big")
+    if len(raw) <= _VERSION_BYTES or number > LARGEST_NUMBER:
+        raise ValueError("invalid position in the list of schemas")
+    return SchemaName(raw[_VERSION_BYTES:].decode(), number)

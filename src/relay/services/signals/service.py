@@ -1,0 +1,211 @@
+"""Report a tenant's three health signals and the statistics that explain them."""
+
+from __future__ import annotations
+
+from pydantic import BaseModel, Field
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.telemetry.signals import DEAD_LETTERS, Marks, NormalRange, SignalVerdict, worst
+from relay.services.context import Context, query
+from relay.services.fields import EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EndpointText, ReceiptText, Timestamp
+from relay.store.history.signals import MOST_COUNTED, ClosedLanes, Inflow, Lane, SignalsRead
+from relay.web import timestamps
+
+_VERDICT = "The status according to the thresholds in `marks`. `unknown` if there is no data."
+_NORMAL = "The normal range over the last 30 days. Null until there are three days of data."
+
+
+class NormalShown(BaseModel):
+    """The range that contains 90% of a typical day's values."""
+
+    low: float
+    high: float
+    days: int = Field(description="The number of days that the range is based on.")
+
+    @classmethod
+    def of(cls, normal: NormalRange | None) -> NormalShown | None:
+        return None if normal is None else cls(low=normal.low, high=normal.high, days=normal.days)
+
+
+class MarksShown(BaseModel):
+    """A signal's warning (`warn`) and critical (`page`) thresholds."""
+
+    warn: float = Field(examples=[0.03])
+    page: float = Field(examples=[0.05])
+
+    @classmethod
+    def of(cls, marks: Marks) -> MarksShown:
+        return cls(warn=marks.warn, page=marks.page)
+
+
+class CommitShown(BaseModel):
+    """How long senders wait for a 202, in seconds. This covers all tenants, because they share the journal."""
+
+    p99_seconds: float | None = Field(
+        description="The 99th percentile over the last five minutes, accurate to 10%. Null if there were no events.",
+        examples=[0.0082],
+    )
+    events: int = Field(description="The number of events in that period.", examples=[61240])
+    normal: NormalShown | None = Field(description=_NORMAL, examples=[{"low": 0.0069, "high": 0.0118, "days": 30}])
+    marks: MarksShown
+    verdict: SignalVerdict = Field(description=_VERDICT)
+
+
+class OldestOpenShown(BaseModel):
+    """The oldest receipt with a delivery that is still within its retry window or acknowledgment deadline."""
+
+    seconds: float = Field(description="The receipt's age, or 0 if none is open.", examples=[41.7])
+    receipt_id: ReceiptText | None = Field(examples=[EXAMPLE_RECEIPT])
+    normal: NormalShown | None = Field(description=_NORMAL, examples=[{"low": 0.0, "high": 86.0, "days": 30}])
+    marks: MarksShown = Field(examples=[{"warn": 300.0, "page": 900.0}])
+    verdict: SignalVerdict
+
+
+class InflowShown(BaseModel):
+    """One endpoint's new dead letters in the last 15 minutes, including those since re-driven or discarded."""
+
+    consumer: str | None = Field(description="Null for events that matched no endpoint.", examples=["ledger"])
+    letters: int = Field(examples=[7])
+    reasons: dict[DeadReason, int] = Field(examples=[{"exhausted": 7}])
+    normal: NormalShown | None = Field(description=_NORMAL, examples=[{"low": 0.0, "high": 1.0, "days": 30}])
+    verdict: SignalVerdict = Field(
+        description="The status by threshold. Any `no_route` is critical, and any `refused` is a warning.",
+        examples=["warn"],
+    )
+
+    @classmethod
+    def of(cls, inflow: Inflow) -> InflowShown:
+        return cls(
+            consumer=inflow.consumer or None,
+            letters=inflow.letters,
+            reasons=dict(inflow.reasons),
+            normal=NormalShown.of(inflow.normal),
+            verdict=inflow.verdict,
+        )
+
+
+class DeadLetterInflowShown(BaseModel):
+    """New dead letters by endpoint. Includes endpoints that have some now, and some that had any yesterday."""
+
+    data: list[InflowShown] = Field(
+        description="Events that matched no endpoint come first, then endpoints by descending count."
+    )
+    more: int = Field(description="How many more endpoints have new dead letters.")
+    marks: MarksShown = Field(examples=[{"warn": 5.0, "page": 20.0}])
+    verdict: SignalVerdict = Field(description="The worst status in `data`.", examples=["warn"])
+
+
+class ThroughputShown(BaseModel):
+    """Throughput over the last minute."""
+
+    accepted_per_second: float = Field(examples=[204.1])
+    acked_per_second: float = Field(examples=[203.8])
+
+
+class DepthShown(BaseModel):
+    """The number of deliveries by status."""
+
+    pending: int = Field(examples=[12])
+    in_flight: int = Field(examples=[9])
+    dead: int = Field(description="Deliveries in the dead-letter queue.", examples=[17])
+    counted_up_to: int = Field(description="Counts are capped at this value.", examples=[10000])
+
+
+class LaneShown(BaseModel):
+    """Identifies an endpoint."""
+
+    consumer: str = Field(examples=["ledger"])
+    endpoint_id: EndpointText
+
+    @classmethod
+    def of(cls, lane: Lane) -> LaneShown:
+        return cls(consumer=lane.consumer, endpoint_id=ids.write(ids.ENDPOINT, lane.endpoint))
+
+
+class ClosedLanesShown(BaseModel):
+    """The endpoints that one limit blocks while they have due deliveries."""
+
+    lanes: int
+    first: list[LaneShown] = Field(description="The first 100, ordered by name.")
+
+    @classmethod
+    def of(cls, closed: ClosedLanes) -> ClosedLanesShown:
+        return cls(lanes=closed.lanes, first=[LaneShown.of(each) for each in closed.first])
+
+
+class ProcessesShown(BaseModel):
+    """The number of running Relay processes."""
+
+    gateways: int = Field(examples=[2])
+    dispatchers: int = Field(examples=[1])
+
+
+class SignalsShown(BaseModel):
+    """A tenant's health signals."""
+
+    at: Timestamp
+    commit_latency: CommitShown
+    oldest_open_receipt: OldestOpenShown
+    dead_letter_inflow: DeadLetterInflowShown
+    throughput: ThroughputShown
+    late_seconds: float = Field(description="How far the most overdue endpoint queue is behind, or 0 if none is.")
+    depth: DepthShown
+    closed_lanes: dict[str, ClosedLanesShown] = Field(
+        description=(
+            "Blocked endpoints that have due deliveries, by cause, such as `paused`, `disabled`, `breaker` or "
+            "`rate_limit`."
+        ),
+        examples=[{"breaker": {"lanes": 1, "first": [{"consumer": "ledger", "endpoint_id": EXAMPLE_ENDPOINT}]}}],
+    )
+    open_breakers: list[LaneShown] = Field(
+        description="The first 100 endpoints, by name, whose circuit breaker is not closed."
+    )
+    open_breaker_count: int = Field(examples=[1])
+    processes: ProcessesShown
+
+    @classmethod
+    def of(cls, read: SignalsRead) -> SignalsShown:
+        commit, oldest, receipt = read.commit, read.oldest_open, read.oldest_receipt
+        return cls(
+            at=timestamps.write(read.at),
+            commit_latency=CommitShown(
+                p99_seconds=commit.value,
+                events=read.commits,
+                normal=NormalShown.of(commit.normal),
+                marks=MarksShown.of(commit.marks),
+                verdict=commit.verdict,
+            ),
+            oldest_open_receipt=OldestOpenShown(
+                seconds=oldest.value or 0.0,
+                receipt_id=None if receipt is None else ids.write(ids.RECEIPT, receipt),
+                normal=NormalShown.of(oldest.normal),
+                marks=MarksShown.of(oldest.marks),
+                verdict=oldest.verdict,
+            ),
+            dead_letter_inflow=DeadLetterInflowShown(
+                data=[InflowShown.of(each) for each in read.inflow],
+                more=read.more_inflow,
+                marks=MarksShown.of(DEAD_LETTERS),
+                verdict=worst(each.verdict for each in read.inflow),
+            ),
+            throughput=ThroughputShown(
+                accepted_per_second=read.accepted_per_second, acked_per_second=read.acked_per_second
+            ),
+            late_seconds=read.lanes.late_seconds,
+            depth=DepthShown(
+                pending=read.depth.pending,
+                in_flight=read.depth.in_flight,
+                dead=read.depth.dead,
+                counted_up_to=MOST_COUNTED,
+            ),
+            closed_lanes={gate: ClosedLanesShown.of(each) for gate, each in read.lanes.gates.items()},
+            open_breakers=[LaneShown.of(each) for each in read.lanes.with_open_breaker],
+            open_breaker_count=read.lanes.open_breakers,
+            processes=ProcessesShown(gateways=read.gateways, dispatchers=read.dispatchers),
+        )
+
+
+@query()
+async def read_signals(ctx: Context) -> SignalsShown:
+    return SignalsShown.of(await ctx.deps.signals_cache.at(ctx.tenant))

@@ -1,0 +1,15 @@
+"""Report whether this process is ready. This is public information, so it needs no caller."""
+
+from __future__ import annotations
+
+from relay.services.deps import ServiceDeps
+from relay.services.readiness import OK, DurabilityShown, ReadinessShown
+
+
+async def check_readiness(deps: ServiceDeps, *, ingest_only: bool = False) -> ReadinessShown:
+    checks = dict(await (deps.readiness.checks_of_intake() if ingest_only else deps.readiness.checks()))
+    if deps.is_leaving():
+        checks["gateway"] = "this process is stopping"
+    confirmed, of = deps.barrier.durability
+    ready = all(result == OK for result in checks.values())
+    return ReadinessShown(ready=ready, checks=checks, durability=DurabilityShown(confirmed=confirmed, of=of))
