@@ -1,4 +1,4 @@
-"""`python -m relay`, for where the `relay` command is not on the path."""
+"""Entry point for `python -m relay`."""
 
 import sys
 

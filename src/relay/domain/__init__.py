@@ -1,4 +1,5 @@
-"""The rules and the records of Relay: values in, decisions out.
+"""Relay's business rules and records, as pure functions and values.
 
-Nothing here does I/O, reads a clock, draws randomness, awaits or logs. Instants, jitter and entropy are arguments.
+Nothing in this package does I/O, reads a clock, generates random numbers, awaits or logs. Callers pass in timestamps,
+jitter and entropy.
 """

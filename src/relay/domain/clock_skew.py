@@ -1,7 +1,4 @@
-"""Two machines' clocks, compared by a question and its answer.
-
-Owns the sum. Invariant: a difference is told only where the time that the question took cannot explain it.
-"""
+"""Estimate the skew between two clocks from one round trip."""
 
 from __future__ import annotations
 
@@ -9,8 +6,11 @@ from datetime import datetime
 
 
 def seconds_ahead(asked: datetime, theirs: datetime, answered: datetime) -> float:
-    """By how many seconds our clock, which showed `asked` and `answered`, is at least ahead of the one that showed
-    `theirs` at some moment in between; negative where it is behind, 0 where nothing says that they differ."""
+    """Return the minimum number of seconds by which the local clock is ahead of the remote one.
+
+    The remote clock was read between the local times `sent_at` and `received_at`. The result is negative if the local
+    clock is behind, and 0 if the round-trip time explains the difference.
+    """
     if theirs < asked:
         return (asked - theirs).total_seconds()
     return min((answered - theirs).total_seconds(), 0.0)

@@ -1,8 +1,7 @@
-"""What a PostgreSQL primary promises about its standbys, and whether that is enough for a quorum.
+"""Check whether a PostgreSQL primary's replication settings can guarantee a quorum.
 
-Owns the reading of `synchronous_standby_names` and the judgement. Asking the server is the store's. Invariant: a server
-is found strong enough only if each commit that it confirms is on the disks of so many machines, whichever of the named
-standbys answered first.
+The settings are sufficient only if every confirmed commit is on the disks of enough machines, whichever standbys
+respond first.
 """
 
 from __future__ import annotations
@@ -11,10 +10,10 @@ import re
 from dataclasses import dataclass
 
 STRONG_LEVELS = frozenset({"on", "remote_apply"})
-"""The values of `synchronous_commit` with which a commit waits until standbys have it on disk."""
+"""The values of `synchronous_commit` that make a commit wait until standbys have flushed it to disk."""
 
 ANY_CLIENT = "*"
-"""Stands for every name: whichever client takes the log, one that only copies it included."""
+"""The wildcard standby name. It matches any replication client, including one that only archives WAL."""
 
 _SYNTAX = re.compile(
     r"\s*(?:(?:(?:FIRST|ANY)\s+)?(?P<count>[0-9]+)\s*\((?P<listed>.*)\)|(?P<bare>.*?))\s*", re.IGNORECASE | re.DOTALL
@@ -24,7 +23,7 @@ _NAME = re.compile(r'\s*(?:"(?P<quoted>(?:[^"]|"")*)"|(?P<plain>[^\s,"()]+))\s*(
 
 @dataclass(frozen=True, slots=True)
 class Standbys:
-    """A commit waits for `awaited` of the standbys with these names, which are in lower case."""
+    """A commit waits for `awaited` of the standbys in `names`, which are lowercase."""
 
     awaited: int
     names: tuple[str, ...]
@@ -34,15 +33,15 @@ NO_STANDBYS = Standbys(0, ())
 
 
 def read_standbys(setting: str) -> Standbys:
-    """Read a value of `synchronous_standby_names`. Raises `ValueError` for what no server would have accepted.
+    """Parse `synchronous_standby_names`, or raise `ValueError` if PostgreSQL would reject the value.
 
-    Names are compared without regard to case, as the server does (PostgreSQL 18, runtime-config-replication).
+    Names are case-insensitive, as they are in PostgreSQL.
     """
     if not setting.strip():
         return NO_STANDBYS
     parts = _SYNTAX.fullmatch(setting)
-    assert parts is not None, "a bare list may be anything; its names are looked at one by one"
-    # a bare list is FIRST 1
+    assert parts is not None, "the pattern matches any text as a bare list"
+    # A bare list means FIRST 1.
     count, listed = (int(parts["count"]), parts["listed"]) if parts["count"] else (1, parts["bare"])
     return Standbys(count, tuple(dict.fromkeys(_names(listed))))
 
@@ -52,7 +51,7 @@ def _names(listed: str) -> list[str]:
     while at < len(listed):
         name = _NAME.match(listed, at)
         if name is None:
-            raise ValueError(f"not a list of names: {listed!r}")
+            raise ValueError(f"invalid list of standby names: {listed!r}")
         quoted = name["quoted"]
         names.append((name["plain"] if quoted is None else quoted.replace('""', '"')).lower())
         at = name.end()
@@ -61,9 +60,9 @@ def _names(listed: str) -> list[str]:
 
 @dataclass(frozen=True, slots=True)
 class ServerSays:
-    """What the server that we write to says of itself: the settings in force, and what our role may see.
+    """The primary's active replication settings, and whether Relay's role can see standby progress.
 
-    `levels` are the values of `synchronous_commit` that hold for our sessions and for our role.
+    `levels` holds the values of `synchronous_commit` for Relay's sessions and role.
     """
 
     standby_names: str
@@ -73,9 +72,9 @@ class ServerSays:
 
 
 def shortcoming(said: ServerSays, quorum: int) -> str | None:
-    """Why that server cannot promise a quorum of so many machines, itself included; None if it can.
+    """Return why the server cannot guarantee the quorum and how to fix it, or None if it can.
 
-    The sentence says what to change.
+    `quorum` includes the primary.
     """
     standbys = read_standbys(said.standby_names)
     needed = quorum - 1
@@ -84,32 +83,33 @@ def shortcoming(said: ServerSays, quorum: int) -> str | None:
     weak = [level for level in said.levels if level not in STRONG_LEVELS]
     if not standbys.names:
         return (
-            "the server waits for no standby: its synchronous_standby_names is empty;"
-            f" set it to 'ANY {needed} (name, name)' with the names of your standbys,"
-            " or bring the standbys back that Patroni has taken out of it"
+            "synchronous_standby_names is empty, so commits do not wait for a standby: set it to 'ANY "
+            f"{needed} (name, name)' with the names of your standbys, or restore the standbys that Patroni "
+            "removed from it"
         )
     if ANY_CLIENT in standbys.names:
         return (
-            "synchronous_standby_names has *, which any client that copies the log satisfies: name the standbys,"
-            " or bring one back where it was Patroni that had none to name"
+            "synchronous_standby_names contains *, which matches any replication client: list the standbys by "
+            "name, or restore a standby if Patroni set it because none was available"
         )
     if standbys.awaited < needed:
         return (
-            f"synchronous_standby_names makes a commit wait for {standbys.awaited} standby,"
-            f" and RELAY_JOURNAL_QUORUM={quorum} needs {needed}: set it to 'ANY {needed} (...)', or lower the quorum"
+            f"synchronous_standby_names waits for {standbys.awaited} standby, but "
+            f"RELAY_JOURNAL_QUORUM={quorum} requires {needed}: set it to 'ANY {needed} (...)', or lower the "
+            "quorum"
         )
     if standbys.awaited > len(standbys.names):
         return (
-            f"synchronous_standby_names asks for {standbys.awaited} standbys and names {len(standbys.names)}:"
-            " no commit can ever be confirmed"
+            f"synchronous_standby_names requires {standbys.awaited} standbys but lists only "
+            f"{len(standbys.names)}, so no commit can be confirmed"
         )
     if weak:
         return (
-            f"synchronous_commit is {weak[0]!r} for Relay's role, and with it no commit waits until a standby has it on"
-            " disk: set it to 'on' (ALTER ROLE, ALTER DATABASE or the server's configuration)"
+            f"synchronous_commit is {weak[0]!r} for Relay's role, so commits do not wait for a standby to "
+            "flush to disk: set it to 'on' with ALTER ROLE, ALTER DATABASE or the server configuration"
         )
     if said.fsync != "on":
-        return "the server runs with fsync off, and forgets what it confirmed when its machine stops: switch it on"
+        return "the server runs with fsync off, so a crash can lose confirmed commits: turn fsync on"
     if not said.sees_standbys:
-        return "Relay's role may not see what the standbys have on disk: GRANT pg_monitor TO that role"
+        return "Relay's role cannot see standby replication progress: GRANT pg_monitor TO that role"
     return None

@@ -1,7 +1,6 @@
-"""What the world supplies: the time, chance, and the passing of time.
+"""Injectable sources of time and randomness, which tests can replace.
 
-Owns only the shape. The rules never call these; the rooms that act get them from the composition root, so that a test
-can put its own in. Invariant: instants that are stored come from PostgreSQL, except an event's `received_at`.
+Domain code never calls these. Stored timestamps come from PostgreSQL, except for an event's `received_at`.
 """
 
 from __future__ import annotations
@@ -13,8 +12,11 @@ from datetime import datetime
 
 @dataclass(frozen=True, slots=True)
 class Ambient:
-    """`now` is the wall clock in UTC, `monotonic` seconds that only grow, `entropy` that many random bytes, `draw` a
-    number in [0, 1), `sleep` waits for seconds."""
+    """The clocks, random number sources and sleep function of a process.
+
+    `now` returns the wall-clock time in UTC, and `monotonic` returns seconds. `entropy` returns the requested number of
+    random bytes, and `draw` returns a random number in [0, 1). `sleep` takes seconds.
+    """
 
     now: Callable[[], datetime]
     monotonic: Callable[[], float]

@@ -1,8 +1,8 @@
-"""The authority of a url that may name several hosts: `scheme://user:password@host1:1,[::2]:2/…`.
+"""Split a URL that may list several hosts, such as `scheme://user:password@host1:1,[::2]:2/db`.
 
-Owns where each part begins and ends; what a part may hold is for whoever reads such a url. Python's `urlsplit` knows
-one host, and some of its versions take brackets around the first of several and some around none. Invariants: the parts
-together are the url, character for character; a credential ends at the last @ before what is behind the hosts.
+`urlsplit` supports only one host, and Python versions differ in how they treat brackets in a list. This module does not
+validate or decode the parts, so joining them gives the original URL. The credential ends at the last @ before the path,
+query or fragment.
 """
 
 from __future__ import annotations
@@ -10,13 +10,16 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 
-_URL = re.compile(r"(?P<scheme>[^:/?#]+)://(?:(?P<credential>[^/?#]*)@)?(?P<places>[^/?#]*)(?P<behind>.*)", re.DOTALL)
+_URL = re.compile(r"(?P<scheme>[^:/?#]+)://(?:(?P<credential>[^/?#]*)@)?(?P<hosts>[^/?#]*)(?P<rest>.*)", re.DOTALL)
 
 
 @dataclass(frozen=True, slots=True)
 class Authority:
-    """`credential` is None where there is no @, and as written, like everything here; `places` are the hosts with their
-    ports as one text, `behind` is the path, the query and the fragment."""
+    """The raw parts of a URL.
+
+    `credential` is None if there is no @. `hosts` is the comma-separated hosts and ports. `remainder` is the path,
+    query and fragment.
+    """
 
     scheme: str
     credential: str | None = field(repr=False)
@@ -25,16 +28,16 @@ class Authority:
 
     @property
     def each(self) -> list[str]:
-        """Each host with its port; one empty text where none is named."""
+        """Each host with its port, or one empty string if there are no hosts."""
         return self.places.split(",")
 
     def at(self, place: str) -> str:
-        """The same url with that in the place of its hosts."""
+        """Return the URL with its hosts replaced."""
         credential = "" if self.credential is None else f"{self.credential}@"
         return f"{self.scheme}://{credential}{place}{self.behind}"
 
 
 def authority_of(url: str) -> Authority | None:
-    """Take a url apart; None for what has no `scheme://`."""
+    """Split a URL, or return None if it has no `scheme://`."""
     found = _URL.fullmatch(url)
-    return None if found is None else Authority(**found.groupdict())
+    return None if found is None else Authority(*found.groups())

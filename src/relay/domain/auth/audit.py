@@ -1,7 +1,6 @@
-"""What the audit keeps of a change: who, what, of which thing, and which fields.
+"""Audit log actions and field-level diffs.
 
-Owns the actions and what of a field may be told. Invariant: a value that might be a secret, or hold one, is never told;
-its field is named.
+If a field may contain a secret, the audit log records its name but never its value.
 """
 
 from __future__ import annotations
@@ -15,11 +14,11 @@ from relay.domain.auth.credentials import SourceProof
 from relay.domain.endpoints.config import EndpointConfig
 
 LOCAL_ACTOR = "local"
-"""Who makes a key straight in the database: somebody with access to it."""
+"""The actor recorded when a key is created directly in the database."""
 
 
 class AuditAction(StrEnum):
-    """What was done, and to what kind of thing."""
+    """An audited operation, written as `resource.verb`."""
 
     ENDPOINT_CREATE = "endpoint.create"
     ENDPOINT_CHANGE = "endpoint.change"
@@ -45,7 +44,7 @@ class AuditAction(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Author:
-    """Who asks for a change: the credential in words, its own tenant, and the id of the one entry that tells of it."""
+    """The caller who requested a change: their credential's name, their tenant and the ID of the audit entry."""
 
     actor: str
     tenant: str
@@ -54,7 +53,7 @@ class Author:
 
 @dataclass(frozen=True, slots=True)
 class FieldChange:
-    """A field that was changed. `old` and `new` are None where it is `hidden`."""
+    """A changed field. `old` and `new` are None if the field is `hidden`."""
 
     field: str
     hidden: bool
@@ -63,11 +62,11 @@ class FieldChange:
 
 
 _HIDDEN = frozenset({"url", "headers"})
-"""A url's path or query, and any header, may be a credential of the receiver's."""
+"""A URL's path or query, or any header, may contain the receiver's credentials."""
 
 
 def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChange, ...]:
-    """The fields of an endpoint that differ, in their order."""
+    """Return the endpoint fields that differ, in declaration order."""
     found = []
     for each in fields(EndpointConfig):
         before, after = getattr(old, each.name), getattr(new, each.name)
@@ -78,7 +77,7 @@ def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChang
 
 
 def proof_changes(old: SourceProof, new: SourceProof) -> tuple[FieldChange, ...]:
-    """The fields that differ of what a source is proved by. A name that stands in a certificate is no secret."""
+    """Return the source's authentication fields that differ. A certificate subject is not a secret."""
     found = []
     for each in fields(SourceProof):
         before, after = getattr(old, each.name), getattr(new, each.name)
@@ -88,6 +87,6 @@ def proof_changes(old: SourceProof, new: SourceProof) -> tuple[FieldChange, ...]
 
 
 def config_details(config: EndpointConfig) -> Mapping[str, object]:
-    """What is told of a new endpoint: what it was given, but for what may hold a secret."""
+    """Return a new endpoint's configuration for the audit log, without sensitive fields."""
     named = ((each.name, getattr(config, each.name)) for each in fields(EndpointConfig))
     return {name: value for name, value in named if name not in _HIDDEN | {"name"}}

@@ -1,8 +1,7 @@
-"""The names by which a client's certificate can be a source's: which of them count, and how they are compared.
+"""Match the names in a client certificate against a source's `certificate_subject`.
 
-Owns the forms of names and of a source's `certificate_subject`. How a certificate is read, and whether it is to be
-believed, is decided where connections are. Invariants: two names are the same only if they are, character by character,
-but for the case of host names; and no name that an authority signs can pass for a fingerprint.
+Names are compared exactly, except that hostnames are case-insensitive. A name signed by a certificate authority can
+never be mistaken for a fingerprint. The HTTP server parses and verifies the certificate itself.
 """
 
 from __future__ import annotations
@@ -12,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 FINGERPRINT = "sha256:"
-"""How the name begins that every certificate has by itself: the SHA-256 of its DER."""
+"""Prefix of a subject that identifies a certificate by the SHA-256 of its DER encoding."""
 
 LONGEST_SUBJECT = 1000
 
@@ -23,12 +22,12 @@ _LONGEST_HOST_NAME = 253
 
 
 class InvalidSubject(ValueError):
-    """No certificate can have a name like this. The text says why, and can be shown to whoever gave it."""
+    """The text is not a valid certificate subject. The message is safe to show to the user."""
 
 
 @dataclass(frozen=True, slots=True)
 class Alternatives:
-    """The names in a certificate's subject alternative names, as far as a sender can have them."""
+    """The subject alternative names that can identify a source."""
 
     host_names: Sequence[str] = ()
     uris: Sequence[str] = ()
@@ -36,34 +35,32 @@ class Alternatives:
 
 
 def read_subject(text: str) -> str:
-    """A source's `certificate_subject` in the form in which it is compared. Raises `InvalidSubject`."""
+    """Return a `certificate_subject` in the form used for comparison, or raise `InvalidSubject`."""
     if not 1 <= len(text) <= LONGEST_SUBJECT:
-        raise InvalidSubject(f"a certificate's subject has 1 to {LONGEST_SUBJECT} characters")
+        raise InvalidSubject(f"the certificate subject must be 1 to {LONGEST_SUBJECT} characters long")
     if not _is_printable(text):
-        raise InvalidSubject("a certificate's subject is printable text, without spaces around it")
+        raise InvalidSubject("the certificate subject must be printable text without leading or trailing spaces")
     if text.lower().startswith(FINGERPRINT):
         digest = text[len(FINGERPRINT) :].replace(":", "").lower()
         if not _DIGEST.fullmatch(digest):
-            raise InvalidSubject("a fingerprint is `sha256:` and 64 hexadecimal digits")
+            raise InvalidSubject("a fingerprint must be `sha256:` followed by 64 hexadecimal digits")
         return FINGERPRINT + digest
     if "*" in text or text.endswith("."):
-        raise InvalidSubject(
-            "a certificate's subject is one whole name, without wildcards and without a dot at its end"
-        )
+        raise InvalidSubject("the certificate subject must not contain wildcards or end with a dot")
     return _folded(text)
 
 
 def fingerprint_of(sha256: bytes) -> str:
-    """The name of a certificate whose DER has that SHA-256."""
+    """Return the subject that identifies a certificate by the SHA-256 of its DER encoding."""
     return FINGERPRINT + sha256.hex()
 
 
 def names_of(alternatives: Alternatives | None, common_names: Sequence[str]) -> tuple[str, ...]:
-    """The names of a certificate that count, each once, as they are compared; beside them it has its fingerprint.
+    """Return a certificate's usable names, normalized and deduplicated, not including its fingerprint.
 
-    Those of its alternatives (None: it has no such extension); only where there are none at all, its one common name.
-    A wildcard, a host name that is none and an absolute one, with a dot at its end, are passed over. A name that is not
-    printable text, one with a NUL say, was meant to deceive somebody: then none of them counts.
+    The subject alternative names are used if the certificate has that extension. Otherwise the common name is used,
+    provided there is only one. Wildcards, invalid hostnames and names with a trailing dot are skipped. A name that is
+    not printable (one containing NUL, for example) suggests spoofing, so no names are returned at all.
     """
     if alternatives is None:
         return tuple(_counting(common_names)) if len(common_names) == 1 and _are_printable(common_names) else ()
@@ -85,7 +82,7 @@ def _counting(names: Iterable[str]) -> Iterable[str]:
 
 
 def _folded(name: str) -> str:
-    """Host names are the same in capitals (RFC 4343); nothing else is."""
+    """Lowercase a hostname (RFC 4343). All other names are case-sensitive."""
     return name.lower() if _is_host_name(name) else name
 
 

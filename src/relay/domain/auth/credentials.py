@@ -1,10 +1,12 @@
-"""Credentials: what each is good for, and whether a request's proofs make it somebody's.
+"""Scopes, credentials and request authentication.
 
-Owns the scopes, what a source may ask to be proved by, the credentials in force as one value, and the judgement.
-Signatures are checked in `signed`, certificates where connections are; what comes here is what they prove. Invariants:
-a scope that is not held, by itself or inside another one, permits nothing; a source is proved by everything that it
-asks for, or not at all; a certificate that names two sources proves neither; and the same proofs by the same
-credentials are always the same sender.
+Signatures are verified in `signed_requests` and certificates by the HTTP server. This module maps their results to an
+identity, following these rules:
+
+- A credential permits only the scopes that it has or that they imply.
+- A source must satisfy every authentication method that it requires.
+- A certificate that matches two sources identifies neither.
+- The same credentials always resolve to the same identity.
 """
 
 from __future__ import annotations
@@ -19,19 +21,19 @@ from uuid import UUID
 from relay.domain.auth.secret import Secret
 
 SECRET_ENTROPY_BYTES = 32
-"""Random bytes of a bearer secret: nobody finds one by trying, so its plain SHA-256 may be stored and looked up."""
+"""Random bytes in a bearer secret. This is too many to guess, so an unsalted SHA-256 is safe to store."""
 
 KEY_PREFIX = "rlk_"
 
 KEY_ACTOR = "key:"
-"""How the names of keys begin in records; no source has such a name."""
+"""Prefix of a key's name in records. No source name can start with it."""
 
 OPERATOR_SOURCE = "operator:"
-"""How the source of what an operator's key sends into another tenant begins: a key of that one may have its name."""
+"""Prefix of the source name when an operator key sends to another tenant, which may have a key of the same name."""
 
 
 class Scope(StrEnum):
-    """What a credential may do: the first three inside its tenant, `operator` across tenants."""
+    """A permission. `operator` applies across tenants, and the others within the credential's own tenant."""
 
     INGEST = "ingest"
     READ = "read"
@@ -40,24 +42,24 @@ class Scope(StrEnum):
 
 
 ADMINISTERING = frozenset({Scope.ADMIN, Scope.OPERATOR})
-"""Whoever holds one of these may make credentials."""
+"""The scopes that allow creating credentials."""
 
 _INCLUDED = {
     Scope.INGEST: frozenset({Scope.INGEST}),
     Scope.READ: frozenset({Scope.READ}),
-    # whoever makes keys could make one for each of these
+    # An admin could create a key for any of these scopes anyway.
     Scope.ADMIN: frozenset({Scope.INGEST, Scope.READ, Scope.ADMIN}),
     Scope.OPERATOR: frozenset(Scope),
 }
 
 
 def held(scopes: Iterable[Scope]) -> frozenset[Scope]:
-    """The scopes with all that they include."""
+    """Return the given scopes and every scope that they imply."""
     return frozenset().union(*(_INCLUDED[scope] for scope in scopes))
 
 
 class Proof(StrEnum):
-    """What a source can ask to be proved by, in the words of its `auth`."""
+    """An authentication method that a source can require in its `auth` field."""
 
     BEARER = "bearer"
     HMAC = "hmac"
@@ -65,34 +67,34 @@ class Proof(StrEnum):
 
 
 def new_key_secret(entropy: bytes) -> Secret:
-    """The secret of a key, from `SECRET_ENTROPY_BYTES` random bytes."""
+    """Build an API key secret from `SECRET_ENTROPY_BYTES` random bytes."""
     if len(entropy) != SECRET_ENTROPY_BYTES:
-        raise ValueError(f"a key's secret is made from {SECRET_ENTROPY_BYTES} random bytes")
+        raise ValueError(f"a key secret requires {SECRET_ENTROPY_BYTES} random bytes")
     return Secret(KEY_PREFIX + urlsafe_b64encode(entropy).rstrip(b"=").decode())
 
 
 def digest_of(secret: str | bytes) -> bytes:
-    """What a bearer secret is stored and looked up as: the SHA-256 of its text in UTF-8."""
+    """Return the SHA-256 under which a bearer secret is stored and looked up."""
     return hashlib.sha256(secret.encode() if isinstance(secret, str) else secret).digest()
 
 
 @dataclass(frozen=True, slots=True)
 class SourceProof:
-    """What a source is proved by, all of it together: `auth` in the order of `Proof`."""
+    """A source's authentication requirements. `auth` follows the declaration order of `AuthMethod`."""
 
     auth: tuple[Proof, ...]
     certificate_subject: str | None
 
     def takes_new_secret(self, before: SourceProof) -> bool:
-        """Whether it takes a secret in a form in which none was stored before."""
+        """Return whether a method was added that needs the secret in a form that is not stored yet."""
         return bool({Proof.BEARER, Proof.HMAC} & (set(self.auth) - set(before.auth)))
 
 
 @dataclass(frozen=True, slots=True)
 class SourceSecret:
-    """One secret of a source, as far as it is needed: its hash where it proves as a bearer, its id where it signs.
+    """One of a source's secrets: its hash for bearer authentication, and its ID for signatures.
 
-    `until` is when it goes out of force, in seconds of the process's monotonic clock; None for the one of now.
+    `until` is the expiry time on the process's monotonic clock, in seconds. It is None for the current secret.
     """
 
     sha256: bytes | None
@@ -100,15 +102,14 @@ class SourceSecret:
     until: float | None = None
 
     def is_in_force(self, now: float) -> bool:
-        """Whether it still counts."""
         return self.until is None or now < self.until
 
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """A sender that is proved by everything in `auth`; the newest of its one or two secrets stands first.
+    """A sender that must satisfy every method in `auth`.
 
-    `keyed` says that a key was ever made for it.
+    `secrets` holds one or two secrets, newest first. `keyed` is true if a key was ever created for the source.
     """
 
     tenant: str
@@ -120,17 +121,17 @@ class Source:
 
     @property
     def proves_itself_by_bearer(self) -> bool:
-        """Whether its own secret may come as a bearer.
+        """Whether the source's own secret is accepted as a bearer token.
 
-        Where a signature is asked for as well, only until the source has a key: from then on the two are two secrets,
-        of which one never travels.
+        If the source also requires a signature, this holds only until it has a key. From then on the key is the bearer
+        token, and the signing secret is never transmitted.
         """
         return Proof.BEARER in self.auth and not (Proof.HMAC in self.auth and self.keyed)
 
 
 @dataclass(frozen=True, slots=True)
 class Key:
-    """A bearer key: of a source, or (without one) a sender of its own."""
+    """An API key. It belongs to a source, or acts as its own sender if `source` is None."""
 
     tenant: str
     name: str
@@ -139,14 +140,16 @@ class Key:
 
     @property
     def actor(self) -> str:
-        """Its name in records."""
+        """The key's name in records."""
         return f"{KEY_ACTOR}{self.name}"
 
 
 @dataclass(frozen=True, slots=True)
 class Proofs:
-    """What a request proves: that it knows the secret of that SHA-256; that it was signed, in the name of that source,
-    with the secret of that id; and all names of its client's certificate, none where none was shown.
+    """The credentials that a request presented.
+
+    `bearer` is the SHA-256 of its bearer token. `signed` is the source name and secret ID of a verified signature.
+    `subjects` holds the names in its client certificate, if any.
     """
 
     bearer: bytes | None = None
@@ -159,7 +162,7 @@ NOTHING = Proofs()
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """Whose a request is. `actor` names the credential in words."""
+    """The authenticated caller. `actor` is the readable name of its credential."""
 
     tenant: str
     source: str
@@ -168,17 +171,17 @@ class Identity:
 
 
 class CredentialFault(Enum):
-    """Why a request is nobody's."""
+    """The reason why authentication failed."""
 
     MISSING = auto()
     INVALID = auto()
     UNSIGNED = auto()
-    """What it was signed with is not in force."""
+    """The signing secret is not active."""
 
 
 @dataclass(frozen=True, slots=True)
 class Unproven:
-    """A request that is nobody's. `lacking` is what its source asks for besides; empty if no source is known."""
+    """A failed authentication. `missing` holds the methods that the source still requires, if the source is known."""
 
     fault: CredentialFault
     lacking: frozenset[Proof] = frozenset()
@@ -190,7 +193,7 @@ _UNSIGNED = Unproven(CredentialFault.UNSIGNED)
 
 
 class Credentials:
-    """The credentials in force, of all tenants, as of one version."""
+    """A versioned snapshot of the active credentials of all tenants."""
 
     def __init__(self, version: int, tenants: Iterable[str], keys: Mapping[bytes, Key], sources: Iterable[Source]):
         self.version = version
@@ -209,15 +212,13 @@ class Credentials:
 
     @property
     def is_empty(self) -> bool:
-        """Whether nobody has a credential."""
         return not self._keys and not self._sources
 
     def source(self, name: str) -> Source | None:
-        """The source of that name."""
         return self._sources.get(name)
 
     def judge(self, proofs: Proofs, now: float) -> Identity | Unproven:
-        """Whose the request is that proves this; `now` in seconds of the process's monotonic clock."""
+        """Return the caller's identity, or why authentication failed. `now` is monotonic time in seconds."""
         if proofs.bearer is not None:
             return self._judge_bearer(proofs.bearer, proofs, now)
         if proofs.signed is not None:
@@ -227,7 +228,7 @@ class Credentials:
         return otherwise if source is None else self._judge_source(source, None, proofs, now, bearer=False)
 
     def _only_named(self, subjects: Iterable[str]) -> Source | None:
-        """The source that a certificate with these names is of; None where it is of none, or might be of several."""
+        """Return the source that matches these certificate names, or None unless exactly one matches."""
         named = [self._by_subject[subject] for subject in subjects if subject in self._by_subject]
         return named[0] if len(named) == 1 else None
 
@@ -239,7 +240,7 @@ class Credentials:
                 return _INVALID
             return self._judge_source(source, None, proofs, now, bearer=True)
         if key.source is None:
-            # whoever signs as a source has no key of another sender
+            # A request cannot be signed as one sender and carry the key of another.
             return _INVALID if proofs.signed else Identity(key.tenant, key.actor, key.actor, held(key.scopes))
         source = self._sources.get(key.source)
         return _INVALID if source is None else self._judge_source(source, key, proofs, now, bearer=True)
@@ -257,7 +258,7 @@ class Credentials:
                 return _UNSIGNED
             proved.add(Proof.HMAC)
         if Proof.MTLS in source.auth and proofs.subjects:
-            # whose else it may be is no matter: a subject that another tenant made up must lock nobody out
+            # Ignore other matching sources, so that one tenant cannot lock out another by registering its subject.
             if source.certificate_subject not in proofs.subjects:
                 return _INVALID
             proved.add(Proof.MTLS)

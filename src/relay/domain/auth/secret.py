@@ -1,7 +1,6 @@
-"""A secret that cannot be printed by accident.
+"""A wrapper that keeps signing secrets, tokens and passwords from being printed by accident.
 
-Owns the one wrapper in which signing secrets, tokens and passwords travel. Invariant: no printable form of a
-`Secret`, not even inside another object's `repr`, holds a byte of it; `expose` is the only way out.
+No string form of a `Secret` reveals its value, even inside another object's `repr`. Only `expose` returns it.
 """
 
 from __future__ import annotations
@@ -11,7 +10,7 @@ from typing import NoReturn
 
 
 class Secret:
-    """Text that is shown as stars wherever it is formatted, logged or pickled (pickling is refused)."""
+    """A string that is masked when formatted or logged, and that cannot be pickled."""
 
     __slots__ = ("_text",)
 
@@ -19,7 +18,7 @@ class Secret:
         self._text = text
 
     def expose(self) -> str:
-        """The text itself. Call it where the secret is used, never where it is described."""
+        """Return the plaintext. Call this only to use the secret, never to display it."""
         return self._text
 
     def __repr__(self) -> str:
@@ -40,4 +39,4 @@ class Secret:
         return hash((Secret, self._text))
 
     def __reduce__(self) -> NoReturn:
-        raise TypeError("a secret is not pickled")
+        raise TypeError("a Secret cannot be pickled")

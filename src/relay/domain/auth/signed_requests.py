@@ -1,15 +1,12 @@
-"""Requests that come in signed: by the scheme by which Relay signs its own.
+"""Verify signed incoming requests, which use the same scheme as Relay's outgoing requests.
 
-Owns the reading of the three headers, the freshness window, the comparison, and what makes a signed request the same
-one again. Whose the secrets are is judged in `credentials`. Invariant: nothing but the exact bytes of the body and the
-exact text of the timestamp is compared, in a time that depends on neither secret nor signature.
-
-    Relay-Source: <name of the source>
+    Relay-Source: <source name>
     Relay-Timestamp: <Unix seconds>
     Relay-Signature: v1=<hex>[,v1=<hex>]      HMAC-SHA256 of <timestamp>.<raw body>, key = UTF-8 of the whole secret
 
-A signature says nothing of the other headers. So whoever listens could send the same body again under another name or
-as another type while it is fresh; a request that was signed alike is therefore the same one, or refused.
+The signature covers the exact body bytes and timestamp text, and is compared in constant time. It does not cover other
+headers, so an eavesdropper could replay a recent body with another idempotency key or event type. A request with the
+same timestamp and body as an earlier one is therefore treated as a duplicate or rejected.
 """
 
 from __future__ import annotations
@@ -23,10 +20,10 @@ from dataclasses import dataclass
 from relay.domain.endpoints.signing import Signer
 
 WINDOW_SECONDS = 300
-"""How far a timestamp may be from the clock of whoever checks it, to either side."""
+"""Maximum difference between a request's timestamp and this clock, in either direction."""
 
 KEPT_SECONDS = 900
-"""How long a signed request is known again: longer than its timestamp is fresh to any clock that is right enough."""
+"""How long a signed request is remembered. This outlasts the timestamp window, even with some clock skew."""
 
 _MOST_SIGNATURES = 8
 _TIMESTAMP = re.compile(r"[1-9][0-9]{0,11}")
@@ -34,56 +31,59 @@ _V1 = re.compile(r"v1=([0-9a-fA-F]{64})")
 
 
 class InvalidSignature(ValueError):
-    """The headers are no signature that could hold; the message says what to do."""
+    """The signature headers are malformed or expired. The message says how to fix them."""
 
 
 @dataclass(frozen=True, slots=True)
 class Signed:
-    """A request's signature as it was read: in whose name, when, and the codes of which one has to be right."""
+    """A request's parsed signature headers. At least one of the MACs must be correct."""
 
     source: str
     timestamp: str
     codes: tuple[bytes, ...]
 
     def holds(self, signer: Signer, body: bytes) -> bool:
-        """Whether one of the codes is that of the signer's newest secret over this body."""
+        """Return whether any MAC matches this body under the signer's newest secret."""
         right = signer.keys[0].code(f"{self.timestamp}.".encode(), body)
-        # all of them are compared, however soon one is right
+        # Compare every MAC, so that timing does not reveal which one matched.
         return sum(hmac.compare_digest(right, code) for code in self.codes) > 0
 
     def digest(self, body: bytes) -> bytes:
-        """What a request that is signed alike has in common with this one, whichever secret signed it."""
+        """Return a hash of the timestamp and body, which identifies a replay whichever secret signed it."""
         return hashlib.sha256(f"{self.timestamp}.".encode() + hashlib.sha256(body).digest()).digest()
 
 
 def read_signature(source: str, timestamp: str, signature: str, now: float) -> Signed:
-    """Read the headers; `now` is Unix time in seconds. Raises `InvalidSignature`."""
+    """Parse the signature headers, or raise `InvalidSignature`. `now` is Unix time in seconds."""
     if not _TIMESTAMP.fullmatch(timestamp):
-        raise InvalidSignature("Relay-Timestamp is the time of signing in whole Unix seconds")
+        raise InvalidSignature("Relay-Timestamp must be a Unix time in whole seconds")
     if abs(int(timestamp) - now) > WINDOW_SECONDS:
         raise InvalidSignature(
-            f"Relay-Timestamp is more than {WINDOW_SECONDS} s away from this gateway's clock: sign each request anew,"
-            " and set the clock right"
+            f"Relay-Timestamp is more than {WINDOW_SECONDS} s from the server's clock: check your clock and "
+            "sign the request again"
         )
     codes = _read_codes(signature)
     if not codes:
-        raise InvalidSignature("Relay-Signature is v1= and the HMAC-SHA256 in 64 hexadecimal digits")
+        raise InvalidSignature("Relay-Signature must be v1= followed by the HMAC-SHA256 as 64 hexadecimal digits")
     return Signed(source, timestamp, codes)
 
 
 def _read_codes(signature: str) -> tuple[bytes, ...]:
-    """The codes of the version that is known here; others may stand beside them."""
+    """Return the v1 MACs and ignore other versions."""
     parts: Iterable[str] = signature.split(",", _MOST_SIGNATURES)[:_MOST_SIGNATURES]
     found = [_V1.fullmatch(part.strip(" \t")) for part in parts]
     return tuple(bytes.fromhex(each[1]) for each in found if each)
 
 
 def fingerprint(path: str, name: str | None, event_type: str | None) -> bytes:
-    """What else must be the same for a request that is signed alike to be the same one: 32 bytes."""
+    """Hash the unsigned parts of a request, which must also match for a replay to count as a duplicate."""
     said = b"\0".join((path.encode(), (name or "").encode(), (event_type or "").encode()))
     return hashlib.sha256(said).digest()
 
 
 def name_of(digest: bytes, place: int | None = None) -> str:
-    """The name of a signed request that bears none, or of one event of it. No sender can write one: it has a space."""
+    """Return the idempotency key for a signed request that has none, or for one event of a batch.
+
+    The key contains a space, so it cannot collide with a key that a sender chose.
+    """
     return f"signed {digest.hex()}" if place is None else f"signed {digest.hex()} {place}"

@@ -1,6 +1,6 @@
-"""The names of senders.
+"""Validate the names of sources, keys and tenants.
 
-Owns their forms. Invariant: a source's name can stand in a header, and no key's name in records is one.
+A source name is always a valid header value, and never collides with a key's name in records.
 """
 
 from __future__ import annotations
@@ -18,32 +18,35 @@ _TENANT_ID = re.compile(TENANT_ID)
 
 
 class InvalidName(ValueError):
-    """The text is no name of that kind; the message says what would be."""
+    """The name is invalid. The message describes the expected format."""
 
 
 def check_source_name(text: str) -> str:
-    """Return the name as it is. Raises `InvalidName`."""
+    """Return the source name unchanged, or raise `InvalidName`."""
     if not _SOURCE_NAME.fullmatch(text):
         raise InvalidName(
-            "a source's name has 1 to 100 of A-Z a-z 0-9 . _ / -, the first and the last a letter or digit"
+            "a source name must be 1 to 100 characters from A-Z a-z 0-9 . _ / - and start and end with a "
+            "letter or digit"
         )
     return text
 
 
 def check_name(text: str) -> str:
-    """Return the name of a key or a tenant as it is. Raises `InvalidName`."""
+    """Return the name of a key or tenant unchanged, or raise `InvalidName`."""
     if not 1 <= len(text) <= LONGEST_NAME or not text.isprintable() or text != text.strip():
-        raise InvalidName(f"a name has 1 to {LONGEST_NAME} printable characters, spaces only inside")
+        raise InvalidName(
+            f"the name must be 1 to {LONGEST_NAME} printable characters without leading or trailing spaces"
+        )
     return text
 
 
 def check_tenant_id(text: str) -> str:
-    """Return the id as it is. Raises `InvalidName`."""
+    """Return the tenant ID unchanged, or raise `InvalidName`."""
     if not _TENANT_ID.fullmatch(text):
-        raise InvalidName("a tenant's id is acct_ and 1 to 64 of A-Z a-z 0-9 _ -")
+        raise InvalidName("a tenant ID must be acct_ followed by 1 to 64 characters from A-Z a-z 0-9 _ -")
     return text
 
 
 def partition_of(tenant: str) -> int:
-    """The journal partition of the tenant's events: the first byte of its id's SHA-256, modulo 16."""
+    """Return the tenant's journal partition: the first byte of the SHA-256 of its ID, modulo 16."""
     return hashlib.sha256(tenant.encode()).digest()[0] % 16

@@ -1,8 +1,7 @@
-"""The record of one attempt: what was tried, what came of it, and what it does to its delivery.
+"""Records of delivery attempts, for the store and for telemetry.
 
-Owns the shapes that the dispatcher hands to the store and to whoever tells of it. Invariant: the record names the claim
-it belongs to (token and instant), so it can be written twice and can never move a delivery that somebody else has
-claimed since.
+An attempt record identifies its claim by lease token and time. Writing it twice is therefore safe, and it cannot change
+a delivery that another dispatcher has claimed since.
 """
 
 from __future__ import annotations
@@ -16,15 +15,15 @@ from relay.domain.delivery.outcome import LaneNotice, OutcomeClass, Verdict
 from relay.domain.delivery.request import ErrorClass, Phases
 
 WORDS_LIMIT = 200
-"""Characters of a refusal's own words that stand beside its status."""
+"""Maximum number of characters of an error response to show beside its status."""
 
 
 class AttemptRecord(NamedTuple):
-    """One finished attempt. A tuple, since one is made per delivery.
+    """A finished attempt. This is a tuple because one is created for every delivery.
 
-    `move` is one of ACK, RECEIVE, RETRY (then `delay_seconds` counts) and BURY (then `dead_reason` is set). `reason`
-    says in a few words why it was not an ack, for people; `snippet` is what `snippet_text` made of the body's head.
-    `lane` is what the endpoint's lane learns, None where nothing was learned.
+    `move` is ACK, RECEIVE, RETRY (with `delay_seconds`) or BURY (with `dead_reason`). `reason` briefly explains a
+    failure to the user. `snippet` is the result of `snippet_text`. `endpoint_feedback` is None if the attempt revealed
+    nothing about the endpoint.
     """
 
     delivery_id: UUID
@@ -48,16 +47,20 @@ class AttemptRecord(NamedTuple):
 
 
 class AttemptFact(NamedTuple):
-    """What is told of one recorded attempt. A tuple, since one is made per delivery: it costs a third of a frozen
-    dataclass.
+    """Telemetry for one recorded attempt. This is a tuple, which costs a third as much as a frozen dataclass.
 
-    Its time by the dispatcher's clock: `claim_seconds` took the claim that it was in, `gate_seconds` run from there
-    until the sender had it (the quorum's proof, the wait for a permit), `send_seconds` to the end of the attempt, and
-    `persist_seconds` until its outcome was recorded. `total_seconds` are since the event's acceptance, by the
-    database's clock; `delivery_seconds` are the same where this attempt was the ack, else None.
+    These durations use the dispatcher's clock:
 
-    `forwarded` has the trace that the event came with, and `trace_entropy` made the span of the request from it (empty
-    where there was no request); `display_url` is where that went, without credentials.
+    - `claim_seconds`: the claim query that returned the delivery.
+    - `gate_seconds`: from the claim until the sender had it, including the quorum check and the wait for a slot.
+    - `send_seconds`: from then until the attempt ended.
+    - `persist_seconds`: from then until the outcome was recorded.
+
+    `total_seconds` is the time since the event was accepted, by the database's clock. `delivery_seconds` is the same
+    value if this attempt was acknowledged, and None otherwise.
+
+    `forwarded` holds the event's trace context. `trace_entropy` generated the request's span ID, and is empty if no
+    request was made. `display_url` has no credentials.
     """
 
     delivery_id: UUID
@@ -84,7 +87,7 @@ class AttemptFact(NamedTuple):
 
 
 class AckFact(NamedTuple):
-    """A delivery that was acked by a call of its own, so many seconds after the acceptance of its event."""
+    """Telemetry for an explicit acknowledgment, which arrived `seconds` after the event was accepted."""
 
     delivery_id: UUID
     receipt_id: UUID
@@ -94,15 +97,15 @@ class AckFact(NamedTuple):
 
 
 def snippet_text(body: bytes) -> str:
-    """The head of a response body as text that any database and page can hold.
+    """Convert the start of a response body to text that is safe to store.
 
-    The declared charset is not believed: bytes are read as UTF-8, what is not becomes U+FFFD, and NUL is left out.
+    The declared charset is ignored. The bytes are decoded as UTF-8, invalid ones become U+FFFD, and NUL is removed.
     """
     return body.decode("utf-8", "replace").replace("\x00", "")
 
 
 def words_of(body: bytes) -> str:
-    """What a refusal says for itself, on one line and cut; empty where that is a page for a browser, or no text."""
+    """Return an error response as one truncated line, or an empty string if it is HTML or binary."""
     text = " ".join(snippet_text(body).split())
     if text.startswith("<") or not text.isprintable():
         return ""

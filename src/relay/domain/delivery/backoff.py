@@ -1,11 +1,11 @@
-"""When to try again: exponential backoff inside a budget of attempts and a window of time.
+"""Exponential backoff, limited by a number of attempts and a time window.
 
-Owns the retry policy, the delay and the rule that ends a generation. Invariant: a delay is finite, at least 0 and, but
-for an endpoint's own `Retry-After`, at most the policy's longest delay plus its jitter, whatever the attempt number.
+A delay is always finite and non-negative. It never exceeds the policy's maximum plus jitter, unless the endpoint asks
+for more with `Retry-After`.
 
-The installation's policy (`DEFAULT`) tries at 0, 2, 6, 14, 30, 62, 126, 254, 510, 810, 1110 and 1410 s when every
-attempt fails at once. Jitter alone moves the twelfth to at most 1692 s, so all twelve fit into the window of 1800 s;
-they may not where attempts use up their timeouts, or where the lane was closed in between.
+If every attempt fails immediately, `DEFAULT` makes attempts at 0, 2, 6, 14, 30, 62, 126, 254, 510, 810, 1110 and 1410
+s. Jitter can push the twelfth to 1692 s, which is still inside the 1800 s window. Fewer attempts may fit if they time
+out or if the endpoint is blocked in between.
 """
 
 from __future__ import annotations
@@ -14,16 +14,15 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 _MOST_DOUBLINGS = 1023
-"""The largest power of two that a float holds: a product may then become infinite, but nothing raises."""
+"""The largest exponent of two that fits in a float. A product may overflow to infinity, but nothing raises."""
 
 
 @dataclass(frozen=True, slots=True)
 class RetryPolicy:
-    """How a generation is retried.
+    """The retry policy for one generation of a delivery.
 
-    Times are in seconds, `jitter` is a share of the delay (0.2 = up to 20 % either way). `schedule` replaces the
-    doubling by fixed delays before the 2nd, 3rd, … attempt (the preset `patient`); its last delay is repeated if there
-    are more attempts than delays.
+    Times are in seconds. `jitter` is a fraction of the delay (0.2 means up to 20% either way). `schedule` replaces
+    doubling with fixed delays, starting before the second attempt. Its last delay repeats if more attempts remain.
     """
 
     max_attempts: int
@@ -34,13 +33,14 @@ class RetryPolicy:
     schedule: tuple[float, ...] = ()
 
     def overridden(self, wishes: Mapping[str, object]) -> RetryPolicy:
-        """This policy with an endpoint's own wishes, checked before: `{"preset": "patient"}`, or any of
-        `max_attempts`, `base_seconds`, `max_seconds` and `window_seconds`. A base delay of its own is also its longest
-        delay where that is not named and would be shorter.
+        """Return this policy with an endpoint's validated overrides applied.
+
+        The overrides are either `{"preset": "patient"}` or any of `max_attempts`, `base_seconds`, `max_seconds` and
+        `window_seconds`. If `max_seconds` is not given, it is raised to at least `base_seconds`.
         """
         if "preset" in wishes:
             return PRESETS[str(wishes["preset"])]
-        wished = replace(self, **wishes)  # type: ignore[arg-type] # the names and types were checked when written
+        wished = replace(self, **wishes)  # type: ignore[arg-type] # validated when the endpoint was saved
         if "max_seconds" in wishes or wished.base_seconds <= wished.max_seconds:
             return wished
         return replace(wished, max_seconds=wished.base_seconds)
@@ -68,44 +68,45 @@ PATIENT = RetryPolicy(
         24 * _HOUR,
     ),
 )
-"""The example schedule of Standard Webhooks 1.0.0: ten attempts over 75 h 35 min. The window leaves room for the
-jitter (90 h 42 min at most), so that it is the schedule that ends a generation."""
+"""The example schedule from Standard Webhooks 1.0.0: ten attempts over 75 h 35 min. The window allows for jitter (at
+most 90 h 42 min in total), so the schedule always ends before the window does.
+"""
 
 
 FOR_A_DAY: Mapping[str, object] = {"max_attempts": 75, "max_seconds": 1800.0, "window_seconds": _DAY}
-"""Wishes for a chat, whose platform may be busy for hours with what it is owed. Over `DEFAULT` it is the window that
-ends a generation, after 57 attempts or, with chance on the side of short delays, up to 70."""
+"""Retry overrides for chat endpoints, whose platforms may throttle a backlog for hours. Applied to `DEFAULT`, the
+window ends after 57 attempts, or up to 70 if jitter shortens the delays.
+"""
 
 PRESETS = {"patient": PATIENT}
-"""The policies that an endpoint can ask for by name."""
+"""The policies that an endpoint can select by name."""
 
 
 def delay(policy: RetryPolicy, failed_attempt: int, draw: float) -> float:
-    """Seconds to wait after a generation's n-th attempt (from 1) failed; `draw` is random in [0, 1)."""
+    """Return the seconds to wait after a failed attempt (numbered from 1). `draw` is random in [0, 1)."""
     return _planned(policy, failed_attempt) * (1 + policy.jitter * (2 * draw - 1))
 
 
 def next_try(
     policy: RetryPolicy, *, failed_attempt: int, age: float, draw: float, retry_after: float = 0.0, soon: bool = False
 ) -> float | None:
-    """Seconds until the generation's next attempt, or None: the generation is exhausted.
+    """Return the seconds until the next attempt, or None if the generation has run out of retries.
 
-    `age` is the seconds from the start of the generation's first attempt to the end of the one that just failed;
-    `retry_after` is what the endpoint asked for (seconds, already capped); `soon` plans the delay of a first retry,
-    whichever attempt it was: for one that failed by no fault of the endpoint. The rule:
+    `age` is the time in seconds from the start of the first attempt to the end of the failed one. `retry_after` is the
+    delay that the endpoint requested, already capped. `soon` selects the delay of a first retry, for failures that the
+    endpoint did not cause.
 
-    1. There is no attempt beyond `max_attempts`.
-    2. There is none where the policy's own delay would end past the window: the window bounds what is scheduled.
-    3. What is scheduled is made, however long its lane (breaker, rate limit, pause, hold) keeps it waiting: that wait
-       does not kill. If it lasts past the window, the attempt is the last, by rule 2.
-    4. A `Retry-After` beyond the policy's delay is honoured, even past the window. The wait is the endpoint's wish,
-       like a closed lane, and what follows it is then the last attempt, by rule 2.
+    1. No attempt is made beyond `max_attempts`.
+    2. No attempt is scheduled if the policy's own delay would end after the window.
+    3. A scheduled attempt is always made, however long a circuit breaker, rate limit, pause or hold delays it. If it is
+       delayed past the window, rule 2 makes it the last.
+    4. A `Retry-After` longer than the policy's delay is honored, even past the window. Rule 2 again makes that attempt
+       the last. Jitter only lengthens this delay.
 
-    For `DEFAULT`: an attempt that fails at age 1600 with a planned delay of 300 s ends the generation, as 1900 > 1800.
-    One that fails at age 62 is followed by one at 126; if the breaker keeps the lane closed until 2400, it is made at
-    2400, and if it fails, that ends the generation. An endpoint that answers the first attempt with `Retry-After: 3600`
-    is tried once more, after an hour. The jitter of `Retry-After` only adds, so no try is ever earlier than the
-    endpoint asked.
+    For example, under `DEFAULT`, a failure at age 1600 with a delay of 300 s ends the generation, because 1900 > 1800.
+    A failure at age 62 schedules an attempt at 126. If the circuit breaker stays open until 2400, that attempt is made
+    at 2400 and is the last. An endpoint that responds to the first attempt with `Retry-After: 3600` gets one more
+    attempt, an hour later.
     """
     planned = delay(policy, 1 if soon else failed_attempt, draw)
     if failed_attempt >= policy.max_attempts or age + planned > policy.window_seconds:
@@ -114,7 +115,7 @@ def next_try(
 
 
 def doubled(seconds: float, times: int, longest: float) -> float:
-    """`seconds` doubled so many times (0 or more), at most `longest`; no number of times is too many."""
+    """Return `seconds * 2**times`, capped at `maximum`, without overflowing."""
     product: float = seconds * 2.0 ** min(times, _MOST_DOUBLINGS)
     return min(product, longest)
 

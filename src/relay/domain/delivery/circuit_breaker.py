@@ -1,9 +1,11 @@
-"""The circuit breaker of a lane: does the endpoint answer at all?
+"""The per-endpoint circuit breaker.
 
-Owns one transition table and its arithmetic; the state is kept in the database, whose statements do the same sums.
-Instants are seconds on one clock, the database's. Invariants: after a cooldown exactly one send probes, and a lapsed
-probe is replaced by exactly one; while the breaker is half open only that probe's outcome moves it; the outcome of a
-send that began before the breaker opened counts for nothing.
+The state lives in the database, where SQL statements implement the same logic. Times are seconds on the database's
+clock.
+
+- After a cooldown, exactly one send acts as the probe. A probe that expires is replaced by exactly one other.
+- While the breaker is half-open, only the probe's outcome changes its state.
+- A send that started before the breaker opened is ignored.
 """
 
 from __future__ import annotations
@@ -16,7 +18,7 @@ from relay.domain.delivery.backoff import doubled
 
 
 class BreakerState(StrEnum):
-    """Whether sends pass: all (`closed`), none (`open`), one (`half_open`)."""
+    """A circuit breaker's state. `closed` allows all sends, `open` none and `half_open` one."""
 
     CLOSED = "closed"
     OPEN = "open"
@@ -24,22 +26,22 @@ class BreakerState(StrEnum):
 
 
 class BreakerMove(StrEnum):
-    """What moves a breaker."""
+    """An input that changes a circuit breaker."""
 
     RESET = "reset"
-    """An answer came: the row of failures is over."""
+    """The endpoint responded, which resets the failure count."""
     COUNT = "count"
-    """A failure, and not yet enough of them."""
+    """A send failed, but the threshold has not been reached."""
     TRIP = "trip"
-    """The failure that makes the row long enough."""
+    """A send failed and reached the threshold."""
     PROBE = "probe"
-    """The cooldown is over, or the last probe's deadline has passed: one send may try."""
+    """The cooldown or the previous probe's deadline has passed, so one send is allowed."""
     RECOVER = "recover"
-    """The probe was answered."""
+    """The probe got a response."""
     RELAPSE = "relapse"
-    """The probe failed: the next cooldown is twice as long."""
+    """The probe failed, which doubles the cooldown."""
     RELEASE = "release"
-    """The probe came back without having learned anything: the next send may probe at once."""
+    """The probe was inconclusive, so the next send may probe immediately."""
 
 
 MOVES: dict[tuple[BreakerState, BreakerMove], BreakerState] = {
@@ -56,7 +58,7 @@ MOVES: dict[tuple[BreakerState, BreakerMove], BreakerState] = {
 
 @dataclass(frozen=True, slots=True)
 class BreakerPolicy:
-    """How many failures in a row open a breaker, and for how many seconds: doubled per trip up to the longest."""
+    """The number of consecutive failures that opens a breaker, and its cooldown, which doubles with each trip."""
 
     threshold: int = 5
     cooldown_seconds: float = 30.0
@@ -65,11 +67,11 @@ class BreakerPolicy:
 
 @dataclass(frozen=True, slots=True)
 class Breaker:
-    """A breaker's state.
+    """The full state of one circuit breaker.
 
-    `failures` counts the failures in a row while closed, `trips` the openings since it was last closed. `opened_at` is
-    the latest opening. `until` is the end of the cooldown while open, and the probe's deadline while half open; `probe`
-    is the lease token of the send that probes.
+    `failures` counts consecutive failures while closed. `trips` counts how often the breaker opened since it was last
+    closed, most recently at `opened_at`. `until` is the end of the cooldown while open, and the probe's deadline while
+    half-open. `probe` is the probe's lease token.
     """
 
     state: BreakerState = BreakerState.CLOSED
@@ -82,9 +84,9 @@ class Breaker:
 
 @dataclass(frozen=True, slots=True)
 class Observed:
-    """What a send tells the breaker: its lease token, when it was claimed, and whether the endpoint answered.
+    """The result of a send: its lease token, its claim time and whether the endpoint responded.
 
-    `answered` is None where nothing was learned: this machine's own trouble, a refused address, a hand-back.
+    `responded` is None if the send was inconclusive, as after a local error, a blocked address or a hand-back.
     """
 
     token: UUID
@@ -93,20 +95,20 @@ class Observed:
 
 
 def cooldown(policy: BreakerPolicy, trips: int) -> float:
-    """Seconds for which the `trips`-th opening in a row (from 1) lasts: 30, 60, 120, 240, 300, 300, …"""
+    """Return the cooldown in seconds for the given trip (from 1). The default is 30, 60, 120, 240, 300, 300, ..."""
     return doubled(policy.cooldown_seconds, trips - 1, policy.max_cooldown_seconds)
 
 
 def may_probe(breaker: Breaker, now: float) -> bool:
-    """Whether a send may become the probe: not closed, and the cooldown or the last probe's deadline has passed."""
+    """Return whether the breaker is not closed and its cooldown or probe deadline has passed."""
     return breaker.state is not BreakerState.CLOSED and now >= breaker.until
 
 
 def grant_probe(breaker: Breaker, token: UUID, now: float, deadline_seconds: float) -> Breaker | None:
-    """Make the send with this lease token the probe, or None where none is to be had.
+    """Make the send with this lease token the probe. Return None if no probe is allowed yet.
 
-    The deadline is there because a probe may never report: an endpoint that accepts and never answers, or a process
-    that dies, must not keep the lane half open. Whoever asks after the deadline gets the next probe.
+    A probe may never finish, because the endpoint hangs or the process dies. The deadline keeps the breaker from
+    staying half-open forever: the first caller after it gets a new probe.
     """
     if not may_probe(breaker, now):
         return None
@@ -115,7 +117,7 @@ def grant_probe(breaker: Breaker, token: UUID, now: float, deadline_seconds: flo
 
 
 def observe(breaker: Breaker, policy: BreakerPolicy, observed: Observed, now: float) -> Breaker:
-    """The breaker after the end of a send; unchanged where that send has no say."""
+    """Return the breaker's state after a send has finished."""
     move = _move_for(breaker, policy, observed)
     if move is None:
         return breaker
@@ -130,7 +132,6 @@ def observe(breaker: Breaker, policy: BreakerPolicy, observed: Observed, now: fl
 
 
 def _move_for(breaker: Breaker, policy: BreakerPolicy, observed: Observed) -> BreakerMove | None:
-    """Which move this outcome is, if any."""
     if breaker.state is BreakerState.HALF_OPEN and observed.token == breaker.probe:
         if observed.answered is None:
             return BreakerMove.RELEASE

@@ -1,7 +1,7 @@
-"""A delivery's life: the statuses, the table of moves between them, and the record that a claim hands out.
+"""The delivery state machine.
 
-Owns the transition table (`MOVES`) from which the diagram in the documentation is drawn. Invariant: every write that
-changes a status is one of these moves, and each move after a claim compares the lease token made at that claim.
+Every status change is one of `TRANSITIONS`, from which the diagram in the documentation is generated. Every transition
+after a claim checks that claim's lease token.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from relay.domain.events.envelope import JournalPosition
 
 
 class DeliveryStatus(StrEnum):
-    """Where a delivery stands. `void` is never shown: its event was not acknowledged to its sender."""
+    """A delivery's status. Users never see `void`, which means that the event was never acknowledged to its sender."""
 
     PENDING = "pending"
     IN_FLIGHT = "in_flight"
@@ -25,13 +25,13 @@ class DeliveryStatus(StrEnum):
 
 
 class DeliveryMove(StrEnum):
-    """What moves a delivery from one status to the next."""
+    """An action that changes a delivery's status."""
 
     CLAIM = "claim"
     HAND_BACK = "hand_back"
     REAP = "reap"
     RECEIVE = "receive"
-    """A 2xx came; the endpoint's explicit ack is still to come."""
+    """The endpoint returned 2xx, and its explicit acknowledgment is outstanding."""
     ACK = "ack"
     RETRY = "retry"
     BURY = "bury"
@@ -50,34 +50,34 @@ MOVES: dict[tuple[DeliveryStatus, DeliveryMove], DeliveryStatus] = {
     (DeliveryStatus.IN_FLIGHT, DeliveryMove.BURY): DeliveryStatus.DEAD,
     (DeliveryStatus.IN_FLIGHT, DeliveryMove.REDRIVE): DeliveryStatus.PENDING,
     (DeliveryStatus.PENDING, DeliveryMove.BURY): DeliveryStatus.DEAD,
-    # A person who asks for it need not wait for the next retry; and may have what was delivered sent once more.
+    # A re-drive can skip the wait for the next retry, or resend a completed delivery.
     (DeliveryStatus.PENDING, DeliveryMove.REDRIVE): DeliveryStatus.PENDING,
     (DeliveryStatus.DELIVERED, DeliveryMove.REDRIVE): DeliveryStatus.PENDING,
-    # An explicit ack is proof whenever it comes: before the retry that a lost answer caused, or after giving up.
+    # An explicit acknowledgment counts at any time, even while a retry is pending or after dead-lettering.
     (DeliveryStatus.PENDING, DeliveryMove.ACK): DeliveryStatus.DELIVERED,
     (DeliveryStatus.DEAD, DeliveryMove.ACK): DeliveryStatus.DELIVERED,
     (DeliveryStatus.DEAD, DeliveryMove.REDRIVE): DeliveryStatus.PENDING,
     (DeliveryStatus.PENDING, DeliveryMove.VOID): DeliveryStatus.VOID,
-    # Claimed but unsent: what is not proved to be on the quorum is not sent.
+    # The delivery is claimed but unsent, because nothing is sent before the quorum has confirmed it.
     (DeliveryStatus.IN_FLIGHT, DeliveryMove.VOID): DeliveryStatus.VOID,
     (DeliveryStatus.VOID, DeliveryMove.REVIVE): DeliveryStatus.PENDING,
 }
 
 
 class IllegalMove(ValueError):
-    """The move does not exist from that status."""
+    """The transition is not allowed from this status."""
 
 
 def move(status: DeliveryStatus, by: DeliveryMove) -> DeliveryStatus:
-    """The status after the move. Raises `IllegalMove` where the table has none."""
+    """Return the status after a transition, or raise `IllegalTransition`."""
     try:
         return MOVES[status, by]
     except KeyError:
-        raise IllegalMove(f"a delivery that is {status} cannot {by}") from None
+        raise IllegalMove(f"cannot {by} a delivery that is {status}") from None
 
 
 class DeadReason(StrEnum):
-    """Why a delivery waits for a person."""
+    """The reason why a delivery is in the dead-letter queue."""
 
     EXHAUSTED = "exhausted"
     PERMANENT_FAILURE = "permanent_failure"
@@ -88,13 +88,12 @@ class DeadReason(StrEnum):
 
 
 class ClaimedDelivery(NamedTuple):
-    """One delivery in the hands of a dispatcher, with everything of its envelope that an attempt sends. A tuple, since
-    it is made each time.
+    """A claimed delivery with the envelope fields needed to send it. This is a tuple for speed.
 
-    `attempt` is the number of the attempt that this claim is for (from 1, over the delivery's whole life);
-    `generation_attempt` counts within the generation and is what retry policies bound. `generation_age` is the seconds
-    from the generation's first attempt to this claim, by the database's clock. `sign_with_previous` says whether a
-    rotated secret is still in its overlap. `claimed_at` is the database's instant of the claim.
+    `attempt` numbers this attempt over the delivery's whole life, from 1. `generation_attempt` numbers it within the
+    generation, which is what retry policies limit. `generation_age` is the seconds from the generation's first attempt
+    to `claimed_at`; both use the database's clock. `sign_with_previous` is true during the overlap period of a secret
+    rotation.
     """
 
     id: UUID

@@ -1,13 +1,12 @@
-"""What an attempt's facts mean: the one table, and the verdict that follows from it.
+"""Classify the result of an attempt and decide what happens to the delivery.
 
-Owns the classes, the reasons and the judgement. It does not know how a verdict is written. What a chat platform says
-differently, its transport has already put into the common facts. Invariant: every set of facts has exactly one ruling.
+Every result matches exactly one row:
 
-| what came | class | reason | the endpoint answered | and then |
+| result | class | reason | endpoint responded | action |
 |---|---|---|---|---|
-| 200–299 | success | accepted | yes | acked, or received where the endpoint acks by a call |
+| 200–299 | success | accepted | yes | acked, or received if the endpoint acks explicitly |
 | 408, 425 | retryable | not_ready | yes | retried |
-| 429 | retryable | throttled | yes | retried, and the lane is held |
+| 429 | retryable | throttled | yes | retried, and the endpoint is put on hold |
 | 500–599 | retryable | server_error | no | retried |
 | 410 | permanent | gone | yes | dead letter `permanent_failure`, and the endpoint is disabled |
 | 300–399 | permanent | redirected | yes | dead letter `permanent_failure`; redirects are never followed |
@@ -17,17 +16,17 @@ differently, its transport has already put into the common facts. Invariant: eve
 | no status: TLS, certificate | retryable | tls | no | retried |
 | no status: reset, not HTTP | retryable | broken_off | no | retried |
 | no status: a timeout | retryable | timed_out | no | retried |
-| no status: ended or lost by this side, may have left | retryable | cut_short | nothing learned | retried soon |
-| refused by the egress policy | permanent | refused | nothing learned | dead letter `refused` |
-| trouble of this machine, nothing left it | deferred | local | nothing learned | handed back, no attempt is spent |
+| no status: aborted by Relay, possibly sent | retryable | cut_short | unknown | retried soon |
+| blocked by the egress policy | permanent | refused | unknown | dead letter `refused` |
+| local error, nothing sent | deferred | local | unknown | handed back without using an attempt |
 | a chat platform: gone | permanent | gone | yes | dead letter `permanent_failure`, and the endpoint is disabled |
-| a chat platform: throttled | retryable | throttled | yes | retried, and the lane is held |
+| a chat platform: throttled | retryable | throttled | yes | retried, and the endpoint is put on hold |
 | a chat platform: unproven | retryable | odd_status | yes | retried |
 
-The last three rows stand before the status: what a platform says in its body is what its transport has made of it.
-A status stands once its line and headers are in, whatever became of the body: 200 and then a reset is a success. 504 is
-a server error although something answered: what the breaker asks is whether the endpoint did. What may have left is an
-attempt, and counts as one; but our own cut is no reason to wait, so its next try comes after the shortest delay.
+The last three rows come from the response body, as interpreted by a chat transport, and override the status. A status
+counts once the headers have arrived, so a 200 followed by a reset is a success. A 504 counts as no response, because
+the circuit breaker tracks the endpoint and not its proxy. A request that Relay aborted uses an attempt, because it may
+have been sent, but it is retried after the shortest delay.
 """
 
 from __future__ import annotations
@@ -43,14 +42,14 @@ from relay.domain.delivery.request import ErrorClass, Meaning, SendFacts
 from relay.domain.endpoints.config import AckMode
 
 RETRY_AFTER_CAP_SECONDS = 3600.0
-"""The longest wait that an endpoint can ask for; a longer wish counts as this."""
+"""Maximum `Retry-After`. Longer values are reduced to this."""
 
 HOLD_CAP_SECONDS = 60.0
-"""The longest time that a 429 without a usable `Retry-After` holds a lane, however patient the retry policy."""
+"""Maximum hold after a 429 without a usable `Retry-After`, whatever the retry policy."""
 
 
 class OutcomeClass(StrEnum):
-    """What an attempt came to; the same word in the database, the metrics and the console."""
+    """The broad outcome of an attempt, as shown in the database, metrics and console."""
 
     SUCCESS = "success"
     RETRYABLE = "retryable"
@@ -59,7 +58,7 @@ class OutcomeClass(StrEnum):
 
 
 class OutcomeReason(StrEnum):
-    """Why an attempt came to that; finer than its class, coarser than a status code."""
+    """The reason for an outcome: more specific than its class, less specific than a status code."""
 
     ACCEPTED = "accepted"
     NOT_READY = "not_ready"
@@ -79,7 +78,7 @@ class OutcomeReason(StrEnum):
 
 
 class DeferralReason(StrEnum):
-    """Which gate of its lane makes a delivery wait, without an attempt."""
+    """The endpoint limit that defers a delivery without using an attempt."""
 
     BREAKER = "breaker"
     RATE_LIMIT = "rate_limit"
@@ -89,23 +88,23 @@ class DeferralReason(StrEnum):
 
 
 class HandBackReason(StrEnum):
-    """Why a claimed delivery goes back to its lane with its attempt unspent."""
+    """The reason why a claimed delivery returns to its queue without using an attempt."""
 
     LOCAL = "local"
-    """This machine could not send (no file descriptors, no memory)."""
+    """A local error prevented the send, such as running out of file descriptors or memory."""
     GATE = "gate"
-    """A gate of the lane closed after the claim."""
+    """The endpoint became blocked after the claim."""
     QUORUM = "quorum"
-    """The claim could not be proved to be on the quorum in time."""
+    """The quorum did not confirm the claim in time."""
     LEASE = "lease"
-    """What is left of the lease no longer covers the total timeout."""
+    """The remaining lease is shorter than the total timeout."""
     DRAINING = "draining"
-    """The process stops."""
+    """The process is shutting down."""
 
 
 @dataclass(frozen=True, slots=True)
 class Ruling:
-    """A row of the table. `answered` is what the breaker wants to know; None where nothing was learned."""
+    """A row of the table above. `responded` feeds the circuit breaker, and is None if unknown."""
 
     outcome_class: OutcomeClass
     reason: OutcomeReason
@@ -114,17 +113,17 @@ class Ruling:
 
 @dataclass(frozen=True, slots=True)
 class Acked:
-    """The response proves that the endpoint processed the event."""
+    """The response confirms that the endpoint processed the event."""
 
 
 @dataclass(frozen=True, slots=True)
 class Received:
-    """The endpoint has the event and will prove by a call of its own that it processed it."""
+    """The endpoint received the event and will acknowledge it explicitly."""
 
 
 @dataclass(frozen=True, slots=True)
 class Retry:
-    """Try again in `delay_seconds` (0 or more)."""
+    """Retry after `delay_seconds`, which may be 0."""
 
     delay_seconds: float
     reason: OutcomeReason
@@ -132,7 +131,7 @@ class Retry:
 
 @dataclass(frozen=True, slots=True)
 class Bury:
-    """No further attempt: the delivery waits for a person. `reason` is the last attempt's."""
+    """Move the delivery to the dead-letter queue. `reason` comes from the last attempt."""
 
     dead_reason: DeadReason
     reason: OutcomeReason
@@ -140,7 +139,7 @@ class Bury:
 
 @dataclass(frozen=True, slots=True)
 class HandBack:
-    """Nothing was learned: the delivery goes back to its lane and keeps its attempt."""
+    """Return the delivery to its queue without using an attempt."""
 
     reason: HandBackReason
 
@@ -150,10 +149,10 @@ Verdict = Acked | Received | Retry | Bury | HandBack
 
 @dataclass(frozen=True, slots=True)
 class LaneNotice:
-    """What an attempt tells about its endpoint rather than about its delivery.
+    """The effect of an attempt on its endpoint.
 
-    `answered` goes to the breaker; `hold_seconds` closes the lane for that long from now; `disable` holds it until a
-    person resumes it.
+    `responded` feeds the circuit breaker. `hold_seconds` blocks the endpoint for that long, and `disable` blocks it
+    until a user resumes it.
     """
 
     answered: bool
@@ -163,7 +162,7 @@ class LaneNotice:
 
 @dataclass(frozen=True, slots=True)
 class Judgement:
-    """What becomes of the delivery, and what its lane learns (None: nothing, which ends a probe without a result)."""
+    """The effect of an attempt on its delivery and endpoint. If there is no feedback, a probe ends inconclusively."""
 
     outcome_class: OutcomeClass
     reason: OutcomeReason
@@ -222,26 +221,24 @@ _RECEIVED = Judgement(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Received(), 
 
 
 def rule(facts: SendFacts) -> Ruling:
-    """The row of the table for these facts. A meaning decides before a status, and a status before an error."""
+    """Return the table row for a result. A chat platform's status overrides the HTTP status, which overrides errors."""
     if facts.meaning is not None:
         return _BY_MEANING[facts.meaning]
     if facts.status_code is not None:
         return _BY_STATUS.get(facts.status_code, _ODD_STATUS)
     if facts.error_class is not None:
         return _BY_ERROR[facts.error_class]
-    raise ValueError("an attempt has a status or an error")
+    raise ValueError("an attempt must have a status code or an error class")
 
 
 def classify(facts: SendFacts) -> OutcomeClass:
-    """The class of these facts."""
     return rule(facts).outcome_class
 
 
 def of_another_configuration(judgement: Judgement) -> Judgement:
-    """What an endpoint's refusal for good comes to where its configuration was changed while the attempt was under way.
+    """Turn a permanent failure into an immediate retry, because the endpoint was reconfigured during the attempt.
 
-    The answer is about a secret or an address that is gone, so it ends nothing and closes nothing: the delivery is
-    tried again at once, as the endpoint is now. That it was an answer is all that the lane learns.
+    The response applies to the old secret or URL, so it must not dead-letter the delivery or disable the endpoint.
     """
     return Judgement(OutcomeClass.RETRYABLE, judgement.reason, Retry(0.0, judgement.reason), LaneNotice(answered=True))
 
@@ -256,11 +253,10 @@ def judge(
     draw: float,
     now: datetime,
 ) -> Judgement:
-    """Decide what becomes of a delivery after an attempt.
+    """Decide what happens to a delivery after an attempt.
 
-    `generation_attempt` (from 1) and `generation_age` (seconds from the generation's first attempt to this claim) are
-    the claim's; `draw` in [0, 1) spreads retries; `now` is only compared with a date in `Retry-After`. When a
-    generation ends is the rule of `backoff.next_try`.
+    `generation_attempt` and `generation_age` come from the claim. `draw` is random in [0, 1) and provides jitter. `now`
+    is used only to interpret a date in `Retry-After`. See `backoff.next_try` for when retries run out.
     """
     ruling = rule(facts)
     if ruling is _ACCEPTED:
@@ -294,11 +290,11 @@ def _lane(ruling: Ruling, *, hold_seconds: float = 0.0, disable: bool = False) -
 
 
 def _hold(wished: float, retry: RetryPolicy) -> float:
-    """For how long a 429 closes its lane; an endpoint that asks for nothing in particular gets its base delay."""
+    """Return how long a 429 blocks the endpoint: the requested delay, or else the capped base delay."""
     return wished or min(retry.base_seconds, HOLD_CAP_SECONDS)
 
 
 def _wished_wait(facts: SendFacts, now: datetime) -> float:
-    """Seconds that the endpoint asked for, at most the cap: the longest of its `Retry-After`, 0 without one of use."""
+    """Return the longest valid `Retry-After` in seconds, capped, or 0 if there is none."""
     wishes = [retry_after.parse(value, now) or 0.0 for name, value in facts.headers if name == "retry-after"]
     return min(max(wishes, default=0.0), RETRY_AFTER_CAP_SECONDS)

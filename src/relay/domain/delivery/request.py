@@ -1,8 +1,6 @@
-"""What is sent and what came of it: the records between transports, sender and judge.
+"""The outgoing request and its result, as passed between transports, the sender and the classifier.
 
-Owns the shapes only. A request is complete before it is handed to the sender, and facts are complete before they are
-judged; nothing in between decides. Invariant: neither record holds a credential in a field that is shown or stored
-(`display_url` is the url with any credential replaced).
+Fields that are displayed or stored never contain credentials.
 """
 
 from __future__ import annotations
@@ -13,7 +11,7 @@ from typing import NamedTuple
 
 
 class ErrorClass(StrEnum):
-    """Why no response came, or what cut it short. Stored with the attempt; one word for one cause."""
+    """The reason why a response was missing or incomplete. It is stored with the attempt."""
 
     DNS_FAILED = "dns_failed"
     DNS_TIMEOUT = "dns_timeout"
@@ -29,32 +27,34 @@ class ErrorClass(StrEnum):
     REFUSED_URL = "refused_url"
     REFUSED_ADDRESS = "refused_address"
     CUT_SHORT = "cut_short"
-    """This side ended it, for a reason of its own, when the request may have left: nothing was learned about the
-    endpoint, which may have got it."""
+    """Relay aborted the request. The endpoint may have received it."""
     LEASE_EXPIRED = "lease_expired"
-    """The process that made it died or stood still: its lease ran out before an answer was recorded. The request may
-    have left, and may even have been answered."""
+    """The dispatcher died or stalled, and its lease expired before an outcome was recorded. The endpoint may have
+    received the request and even responded.
+    """
     LOCAL = "local"
-    """This machine's own trouble (no file descriptors, no memory), and no byte of the request left it: nothing was
-    learned about the endpoint, and it learned nothing of the delivery."""
+    """A local error, such as running out of file descriptors or memory, occurred before any byte was sent."""
 
 
 class Meaning(StrEnum):
-    """What a platform's answer means where its status alone would say something else. Only chat transports set it."""
+    """A chat platform's result, in cases where the HTTP status alone would be misleading."""
 
     GONE = "gone"
-    """This endpoint takes nothing any more: its token, its chat or its webhook is no longer good."""
+    """The token, chat or webhook is no longer valid."""
     THROTTLED = "throttled"
-    """All of this side's requests are unwanted for a while, whatever the status says."""
+    """The platform is rate limiting all of Relay's requests."""
     UNPROVEN = "unproven"
-    """The status says yes, and the body does not say that the message is there."""
+    """The status indicates success, but the body does not confirm that the message was posted."""
 
 
 @dataclass(frozen=True, slots=True)
 class OutboundRequest:
-    """One POST, ready to go. `url` may hold a credential and is used, never shown; `timeout_seconds` bounds the whole
-    attempt from the hand-over to the sender, name resolution included. `silence_seconds` is how long an endpoint that
-    names a time of its own may be silent where the sender's bound is shorter; 0 where it names none."""
+    """A POST request that is ready to send.
+
+    `url` may contain a credential, so show `display_url` instead. `timeout_seconds` limits the whole attempt, including
+    DNS resolution. `silence_seconds` extends the sender's read timeout for an endpoint that has its own timeout, and is
+    0 otherwise.
+    """
 
     url: str = field(repr=False)
     display_url: str
@@ -65,12 +65,11 @@ class OutboundRequest:
 
 
 class Phases(NamedTuple):
-    """Where the time of an attempt went, in milliseconds; None where the attempt did not get so far. A tuple, since one
-    is made per attempt.
+    """The duration of each phase of an attempt in milliseconds, or None for phases that it did not reach.
 
-    `wait_ms` runs from the claim to the hand-over to the network, `connect_ms` covers name resolution, TCP and TLS
-    (0 on a kept connection), `send_ms` until the request was written, `first_byte_ms` until the response began,
-    `total_ms` is everything after the wait.
+    `wait_ms` runs from the claim to the start of the request. `connect_ms` covers DNS, TCP and TLS, and is 0 on a
+    reused connection. `send_ms` ends when the request is written and `first_byte_ms` when the response starts.
+    `total_ms` covers everything after the wait. This is a tuple for speed.
     """
 
     wait_ms: float = 0.0
@@ -81,13 +80,12 @@ class Phases(NamedTuple):
 
 
 class SendFacts(NamedTuple):
-    """What came of one attempt. A tuple, since one is made each time.
+    """The result of sending one request. This is a tuple for speed.
 
-    `status_code` is set as soon as a status line and headers were in, even if the body was cut short afterwards (then
-    `error_class` tells why as well). `headers` are the response's, names in lower case, in order,
-    and left empty for a 2xx, where nobody needs them; `snippet` is the
-    stored head of the body as raw bytes (at most 4 KiB); `detail` is a line for people, free of credentials.
-    `meaning` is set by a transport whose platform says more than its status does, and then decides.
+    `status_code` is set once the response headers arrive. If the body is then cut off, `error_class` is set too.
+    `headers` holds the response headers in order with lowercase names, and is empty for 2xx. `snippet` is the first 4
+    KiB of the body at most. `detail` is a one-line description without credentials. A chat transport may set
+    `platform_status`, which overrides the status code.
     """
 
     status_code: int | None = None

@@ -1,7 +1,6 @@
-"""`Retry-After`: how long an endpoint asks to be left alone (RFC 9110, 10.2.3 and 5.6.7).
+"""Parse the `Retry-After` header (RFC 9110, 10.2.3 and 5.6.7).
 
-Owns the reading of the field; the caller decides how much of it to honour. Invariant: whatever the text, the answer is
-None or a finite number of seconds of at least 0, and nothing raises.
+Parsing never raises, and returns None or a finite, non-negative number of seconds. The caller applies any cap.
 """
 
 from __future__ import annotations
@@ -11,7 +10,7 @@ from datetime import UTC, datetime
 
 _SECONDS = re.compile(r"0*([0-9]+)")
 _DIGITS_READ = 10
-"""Longer numbers are beyond three centuries and beyond any cap; they are read as the largest of this length."""
+"""Longer numbers exceed three centuries, so they are clamped."""
 
 _TIME = r"(?P<hour>[0-9]{2}):(?P<minute>[0-9]{2}):(?P<second>[0-9]{2})"
 _ZONE = r"(?: (?:GMT|UTC|UT|Z|[+-]0000))?"
@@ -23,16 +22,15 @@ _FORMS = tuple(
         rf"[a-z]{{3}} (?P<month>[a-z]{{3}}) (?P<day>[ 0-9][0-9]) {_TIME} (?P<year>[0-9]{{4}}){_ZONE}",
     )
 )
-"""IMF-fixdate, the obsolete RFC 850 form and asctime. A date that names no zone is in UTC."""
+"""IMF-fixdate, the obsolete RFC 850 format and asctime. A date without a zone is in UTC."""
 
 _MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 
 
 def parse(value: str, now: datetime) -> float | None:
-    """Seconds from `now` (with a time zone) until the endpoint wants to be tried again, or None if this says nothing.
+    """Return the seconds from `now` (timezone-aware) until the requested retry, or None if the value is invalid.
 
-    Seconds are digits only: a sign, a fraction or a word makes the field invalid, and an invalid field is ignored. A
-    date in the past is 0. Weekdays are not compared with their dates.
+    A number of seconds must consist of digits only. A date in the past gives 0. The weekday is not checked.
     """
     text = value.strip(" \t")
     if digits := _SECONDS.fullmatch(text):
@@ -45,7 +43,7 @@ def parse(value: str, now: datetime) -> float | None:
 
 
 def _instant(match: re.Match[str], now: datetime) -> datetime | None:
-    """The instant that the matched date names, or None where the calendar has no such date."""
+    """Return the matched date, or None if it does not exist."""
     month = match["month"].lower()
     if month not in _MONTHS:
         return None
@@ -66,7 +64,7 @@ def _instant(match: re.Match[str], now: datetime) -> datetime | None:
 
 
 def _full_year(two_digits: int, rest: tuple[int, ...], now: datetime) -> int:
-    """The year meant by two digits: what seems more than 50 years ahead is the latest such year in the past."""
+    """Expand a two-digit year. A date more than 50 years in the future belongs to the previous century."""
     ahead = (two_digits - now.year + 49) % 100 - 49
     if ahead == 50 and rest > (now.month, now.day, now.hour, now.minute, now.second):
         ahead -= 100

@@ -1,8 +1,7 @@
-"""W3C Trace Context: how a delivery's attempts stay in the trace of the event that caused them.
+"""Propagate W3C Trace Context from an event to its delivery attempts.
 
-Owns the reading of `traceparent`, the making of the next one, and what is told of a traced request. Invariant: what is
-sent on is a valid version 00 field; its trace id is the event's own if the event came with a valid one, its parent id
-belongs to this attempt alone. Source: Trace Context level 2, 3.2 (fields) and 3.4 (what may be changed).
+Relay always sends a valid version 00 `traceparent`. It keeps the event's trace ID if the event had a valid one, and
+uses a new parent ID for each attempt. See Trace Context Level 2, sections 3.2 and 3.4.
 """
 
 from __future__ import annotations
@@ -13,7 +12,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 TRACE_ENTROPY_BYTES = 24
-"""How many random bytes `next_traceparent` takes: 16 for a trace id, if one must be made, and 8 for the parent id."""
+"""Random bytes needed per span: 16 for a new trace ID and 8 for the parent ID."""
 
 _FIELD = re.compile(r"([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?", re.DOTALL)
 _SAMPLED = 0b01
@@ -23,7 +22,7 @@ _RANDOM = 0b10
 
 @dataclass(frozen=True, slots=True)
 class TraceParent:
-    """A valid `traceparent`: ids in lower-case hexadecimal, and the flags that are known (1 sampled, 2 random)."""
+    """A valid `traceparent`, with lowercase hexadecimal IDs and the known flags (1 is sampled, 2 is random)."""
 
     trace_id: str
     parent_id: str
@@ -34,14 +33,13 @@ class TraceParent:
 
     @property
     def is_sampled(self) -> bool:
-        """Whether whoever began the trace wants it to be recorded."""
         return bool(self.flags & _SAMPLED)
 
 
 def read_traceparent(text: str) -> TraceParent | None:
-    """Read the field; None if it is invalid, which means: ignore it, and any `tracestate` beside it.
+    """Parse a `traceparent` header. If this returns None, ignore both it and any `tracestate`.
 
-    Of a higher version the first 55 characters are read, as the standard wants it.
+    For later versions, only the first 55 characters are read, as the standard requires.
     """
     match = _FIELD.fullmatch(text)
     if match is None:
@@ -53,9 +51,9 @@ def read_traceparent(text: str) -> TraceParent | None:
 
 
 def continued(parent: TraceParent | None, entropy: bytes, *, roots_sampled: bool = False) -> TraceParent:
-    """The context of a span below `parent`, or of the first one of a trace of its own.
+    """Return the context for a child span of `parent`, or for the root span of a new trace.
 
-    `entropy` is `TRACE_ENTROPY_BYTES` random bytes; a trace of its own is sampled only with `roots_sampled`.
+    `entropy` must be `TRACE_ENTROPY_BYTES` random bytes. A new trace is sampled only if `roots_sampled` is true.
     """
     drawn = entropy.hex()
     if parent is None:
@@ -64,13 +62,16 @@ def continued(parent: TraceParent | None, entropy: bytes, *, roots_sampled: bool
 
 
 def next_traceparent(parent: TraceParent | None, entropy: bytes, *, roots_sampled: bool = False) -> str:
-    """The field for one attempt: `continued`, as text."""
+    """Return the `traceparent` header for one attempt."""
     return str(continued(parent, entropy, roots_sampled=roots_sampled))
 
 
 class PublishedTrace(NamedTuple):
-    """The events of a request on their way into the journal, as a span: from `after_seconds` to `until_seconds` since
-    the request arrived. `event_type`, `event_id` and `receipt_id` are None where there are several."""
+    """The span for writing a request's events to the journal.
+
+    `after_seconds` and `until_seconds` are its start and end, relative to the request's arrival. `event_type`,
+    `event_id` and `receipt_id` are None if the request had several events.
+    """
 
     after_seconds: float
     until_seconds: float
@@ -84,8 +85,11 @@ class PublishedTrace(NamedTuple):
 
 
 class ServedTrace(NamedTuple):
-    """A traced request: `caller` is the span of who sent it, `server` that of its serving, and `producer` the one that
-    its events carry on. `published` is None where nothing was stored."""
+    """The trace data of an ingest request.
+
+    `caller` is the client's span, `server` is the span for handling the request, and `producer` is the span that its
+    events propagate. `published` is None if nothing was stored.
+    """
 
     scheme: str
     path: str

@@ -1,10 +1,11 @@
-"""Which addresses are special: every range to which a request from inside a network must not be steered.
+"""The special-purpose IP ranges that SSRF protection blocks.
 
-Owns the range tables and the reading of addresses. Sources: IANA's special-purpose and address-space registries for
-IPv4 and IPv6, and the metadata services of the large clouds. `ipaddress.is_global` is not used: on the supported
-Pythons it calls multicast, NAT64, IPv4-compatible and mapped carrier-grade addresses global (decision 0004).
-Invariant: an address that `classify` passes is unicast, assigned for use on the public internet, and carries no second
-address inside it. What may be re-opened for whom is `egress`' business.
+The tables come from IANA's special-purpose and address-space registries and from the metadata services of the major
+clouds. `ipaddress.is_global` is not used, because it treats multicast, NAT64, IPv4-compatible and mapped carrier-grade
+NAT addresses as global.
+
+If `classify` returns None, the address is public unicast and does not embed another address. Exceptions to the blocking
+are handled in `policy`.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ Network = IPv4Network | IPv6Network
 
 @dataclass(frozen=True, slots=True)
 class SpecialRange:
-    """A range that is not simply public: its network, why that matters, and its name in the registry."""
+    """A non-public IP range, with the reason for blocking it and its registry name."""
 
     network: Network
     reason: RefusalReason
@@ -31,20 +32,20 @@ def _table(*rows: tuple[str, RefusalReason, str]) -> tuple[SpecialRange, ...]:
     return tuple(SpecialRange(ip_network(text), reason, name) for text, reason, name in rows)
 
 
-# The first match counts: single addresses stand before the ranges around them.
+# The first match wins, so single addresses come before the ranges that contain them.
 SPECIAL_IPV4 = _table(
     ("169.254.169.254/32", RefusalReason.METADATA, "cloud metadata"),
     ("169.254.170.2/32", RefusalReason.METADATA, "container credentials"),
     ("169.254.170.23/32", RefusalReason.METADATA, "container credentials"),
     ("100.100.100.200/32", RefusalReason.METADATA, "cloud metadata"),
     ("192.0.0.192/32", RefusalReason.METADATA, "cloud metadata"),
-    ("168.63.129.16/32", RefusalReason.METADATA, "cloud host agent"),  # a public address, in no special range
+    ("168.63.129.16/32", RefusalReason.METADATA, "cloud host agent"),  # This one is in a public range.
     ("0.0.0.0/8", RefusalReason.UNSPECIFIED, "this network"),
     ("127.0.0.0/8", RefusalReason.LOOPBACK, "loopback"),
     ("10.0.0.0/8", RefusalReason.PRIVATE, "private use"),
     ("172.16.0.0/12", RefusalReason.PRIVATE, "private use"),
     ("192.168.0.0/16", RefusalReason.PRIVATE, "private use"),
-    ("100.64.0.0/10", RefusalReason.SHARED, "shared by carriers"),
+    ("100.64.0.0/10", RefusalReason.SHARED, "carrier-grade NAT"),
     ("169.254.0.0/16", RefusalReason.LINK_LOCAL, "link-local"),
     ("192.0.2.0/24", RefusalReason.DOCUMENTATION, "documentation"),
     ("198.51.100.0/24", RefusalReason.DOCUMENTATION, "documentation"),
@@ -52,7 +53,7 @@ SPECIAL_IPV4 = _table(
     ("192.88.99.0/24", RefusalReason.TRANSITION, "6to4 relay"),
     ("192.0.0.0/24", RefusalReason.RESERVED, "protocol assignments"),
     ("192.31.196.0/24", RefusalReason.RESERVED, "AS112 sink"),
-    ("192.52.193.0/24", RefusalReason.RESERVED, "multicast tunnelling"),
+    ("192.52.193.0/24", RefusalReason.RESERVED, "multicast tunneling"),
     ("192.175.48.0/24", RefusalReason.RESERVED, "AS112 sink"),
     ("198.18.0.0/15", RefusalReason.RESERVED, "benchmarking"),
     ("224.0.0.0/4", RefusalReason.MULTICAST, "multicast"),
@@ -60,7 +61,7 @@ SPECIAL_IPV4 = _table(
     ("240.0.0.0/4", RefusalReason.RESERVED, "reserved"),
 )
 
-# Mapped addresses (::ffff:0:0/96) are not listed: `read_address` turns them into the IPv4 address that they are.
+# IPv4-mapped addresses (::ffff:0:0/96) are not listed, because `parse_ip_address` converts them to IPv4.
 SPECIAL_IPV6 = _table(
     ("fd00:ec2::254/128", RefusalReason.METADATA, "cloud metadata"),
     ("fd00:ec2::23/128", RefusalReason.METADATA, "container credentials"),
@@ -84,7 +85,7 @@ SPECIAL_IPV6 = _table(
     ("fe80::/10", RefusalReason.LINK_LOCAL, "link-local"),
     ("fec0::/10", RefusalReason.PRIVATE, "site-local"),
     ("ff00::/8", RefusalReason.MULTICAST, "multicast"),
-    # IANA assigns unicast addresses in 2000::/3 alone, so whatever else lies outside of it is refused as a whole.
+    # IANA assigns unicast addresses only in 2000::/3, so everything outside it is blocked.
     ("::/3", RefusalReason.RESERVED, "outside of 2000::/3"),
     ("4000::/2", RefusalReason.RESERVED, "outside of 2000::/3"),
     ("8000::/1", RefusalReason.RESERVED, "outside of 2000::/3"),
@@ -102,10 +103,10 @@ _NUMBERS_IPV6 = _as_numbers(SPECIAL_IPV6)
 
 
 def read_address(ip: str | bytes) -> Address | None:
-    """Read an address from its text or its 4 or 16 bytes in network order; None for anything else.
+    """Parse an IP address from text or from 4 or 16 bytes in network order. Return None if it is invalid.
 
-    Zone ids, leading zeros and short forms are not read. A mapped address (`::ffff:10.0.0.5`) becomes its IPv4 address:
-    a socket that dials the one reaches the other.
+    Zone IDs, leading zeros and short forms are invalid. An IPv4-mapped address (`::ffff:10.0.0.5`) is converted to the
+    IPv4 address that a socket would actually reach.
     """
     try:
         address = ip_address(ip)
@@ -117,7 +118,7 @@ def read_address(ip: str | bytes) -> Address | None:
 
 
 def classify(address: Address) -> SpecialRange | None:
-    """The special range that holds the address, or None if it is a public unicast address."""
+    """Return the special range that contains the address, or None for a public unicast address."""
     number = int(address)
     for first, last, special in _NUMBERS_IPV4 if address.version == 4 else _NUMBERS_IPV6:
         if first <= number <= last:
@@ -126,5 +127,5 @@ def classify(address: Address) -> SpecialRange | None:
 
 
 def translated_by_nat64(address: Address) -> IPv4Address | None:
-    """The IPv4 address that the well-known NAT64 prefix (RFC 6052) carries in its last 32 bits; None outside of it."""
+    """Return the IPv4 address embedded in a well-known NAT64 address (RFC 6052), or None for other addresses."""
     return IPv4Address(int(address) & 0xFFFF_FFFF) if address in _NAT64 else None

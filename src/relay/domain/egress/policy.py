@@ -1,9 +1,8 @@
-"""Where Relay may send: the policy, and its two judgements, of a url and of the addresses behind its name.
+"""Decide which URLs and IP addresses Relay may send to.
 
-Owns the decision and nothing of how names are resolved or sockets opened. The url is judged when an endpoint is written
-and again before each send; the address is judged after each resolution and once more when the socket is opened, so the
-address that was approved is the one that is dialled. Invariant: whatever cannot be read or classified is refused, and
-no setting re-opens multicast, broadcast or the unspecified address. The reasons for each choice: decision 0004.
+A URL is checked when an endpoint is saved and again before each send. An address is checked after each DNS lookup and
+again when the socket is opened, which defeats DNS rebinding. Anything that cannot be parsed or classified is rejected.
+No setting allows multicast, broadcast or the unspecified address.
 """
 
 from __future__ import annotations
@@ -37,26 +36,28 @@ __all__ = [
 OPENED_FOR_DEVELOPMENT = frozenset(
     {RefusalReason.LOOPBACK, RefusalReason.PRIVATE, RefusalReason.SHARED, RefusalReason.LINK_LOCAL}
 )
-"""What `allow_private` opens. Metadata services are not part of it: a laptop has none, a cloud machine has secrets."""
+"""The ranges that `allow_private` allows. Cloud metadata services are excluded because they expose secrets."""
 
 NEVER_OPENED = frozenset({RefusalReason.UNSPECIFIED, RefusalReason.MULTICAST, RefusalReason.BROADCAST})
-"""What even `allow_cidrs` does not open: none of these is the address of one receiver."""
+"""The ranges that even `allow_cidrs` cannot allow, because they do not identify a single receiver."""
 
 _LOCALHOST = "127.0.0.1"
 
-_OWN = Refusal(RefusalReason.OWN_ADDRESS, "the address is Relay's own; an endpoint must be another server")
+_OWN = Refusal(RefusalReason.OWN_ADDRESS, "the address belongs to Relay itself; use the address of another server")
 
 
 @dataclass(frozen=True, slots=True)
 class EgressPolicy:
-    """What an installation permits; the default is what production needs.
+    """The destinations that an installation allows. The defaults are safe for production.
 
-    `allow_private` is the development switch: loopback, private, carrier-shared and link-local addresses, and Relay's
-    own. `allowed_ports` None means any port. `allow_cidrs` re-opens ranges for good (a receiver in the own network); a
-    metadata service only if a network names its address alone.
-    `own_addresses` are Relay's own, refused wherever they lie, `allow_cidrs` included. Mapped addresses are judged as
-    IPv4, so both are to be written as IPv4. Loopback is shared with whatever else runs on the machine, so where a
-    network opens it, only `own_loopback_ports` are Relay's.
+    - `allow_private` is for development. It allows loopback, private, carrier-grade NAT and link-local addresses, and
+      Relay's own.
+    - `allowed_ports` is None to allow any port.
+    - `allow_cidrs` allows specific non-public ranges. A metadata service must be listed as a single address.
+    - `own_addresses` are Relay's own, and are rejected even inside `allow_cidrs`.
+    - `own_loopback_ports` are the ports that stay blocked if `allow_cidrs` includes loopback.
+
+    IPv4-mapped addresses are checked as IPv4, so write them as IPv4 in `allow_cidrs` and `own_addresses`.
     """
 
     allow_private: bool = False
@@ -68,10 +69,10 @@ class EgressPolicy:
 
 
 def check_url(policy: EgressPolicy, url: str) -> Target | Refusal:
-    """Judge a url before its name is resolved: form, scheme, port and, for an address literal, the address.
+    """Check a URL before DNS resolution: its syntax, scheme, port and any IP literal. Never raises.
 
-    Never raises. A target's `url` is the normal form: store it, and request exactly it. Names under `localhost` are
-    loopback by RFC 6761, 6.3, whatever a resolver says, and are judged here as well.
+    Store and request exactly the normalized `url` of the returned target. Names under `localhost` are treated as
+    loopback without asking a resolver (RFC 6761, 6.3).
     """
     target = read_target(url)
     if isinstance(target, Refusal):
@@ -80,23 +81,24 @@ def check_url(policy: EgressPolicy, url: str) -> Target | Refusal:
 
 
 def judge_address(policy: EgressPolicy, ip: str | bytes, port: int | None = None) -> Refusal | None:
-    """Judge an address, given as text or as its 4 or 16 bytes in network order. None means that it may be dialled.
+    """Check an IP address, given as text or as 4 or 16 bytes in network order. Return None if it is allowed.
 
-    Without a `port`, as when a name is looked up, it is not told whether the address is Relay's own at that port; who
-    dials judges once more, with it.
+    Without `port`, Relay's own loopback ports are not detected, so check again with the port before connecting.
     """
     address = read_address(ip)
     if address is None:
-        return Refusal(RefusalReason.UNREADABLE_ADDRESS, "the name's address cannot be read; correct its DNS records")
+        return Refusal(
+            RefusalReason.UNREADABLE_ADDRESS, "the hostname resolves to an invalid address; check its DNS records"
+        )
     return _judge(policy, address, port)
 
 
 def judge_all(policy: EgressPolicy, addresses: Iterable[str | bytes]) -> Refusal | None:
-    """Judge every address that a name resolved to; the first refusal stands for all, so mixed answers are refused.
+    """Check every address that a hostname resolved to, and return the first rejection.
 
-    No address at all is refused too: nothing that was not judged is dialled.
+    One blocked address rejects the whole list. An empty list is also rejected.
     """
-    refusal: Refusal | None = Refusal(RefusalReason.NO_ADDRESS, "the name has no address; give it an A or AAAA record")
+    refusal: Refusal | None = Refusal(RefusalReason.NO_ADDRESS, "the hostname has no address; add an A or AAAA record")
     for ip in addresses:
         refusal = judge_address(policy, ip)
         if refusal is not None:
@@ -107,11 +109,11 @@ def judge_all(policy: EgressPolicy, addresses: Iterable[str | bytes]) -> Refusal
 def _judge_scheme_and_port(policy: EgressPolicy, target: Target) -> Refusal | None:
     if policy.require_https and target.scheme != "https":
         return Refusal(
-            RefusalReason.SCHEME, "the url must start with https://; RELAY_REQUIRE_HTTPS=false allows http:// too"
+            RefusalReason.SCHEME, "the URL must start with https://; set RELAY_REQUIRE_HTTPS=false to allow http://"
         )
     if policy.allowed_ports is not None and target.port not in policy.allowed_ports:
         allowed = ", ".join(map(str, sorted(policy.allowed_ports))) or "none"
-        detail = f"port {target.port} is not allowed; allowed (RELAY_ALLOWED_PORTS): {allowed}"
+        detail = f"port {target.port} is not allowed; RELAY_ALLOWED_PORTS allows: {allowed}"
         return Refusal(RefusalReason.PORT, detail)
     return None
 
@@ -136,23 +138,23 @@ def _judge(policy: EgressPolicy, address: Address, port: int | None) -> Refusal 
         return _refuse(special)
     if special.reason is RefusalReason.LOOPBACK and port in policy.own_loopback_ports:
         return _OWN
-    # Opening the NAT64 prefix opens the public IPv4 internet behind it, not what is private there.
+    # Allowing the NAT64 prefix must not allow the private IPv4 addresses behind it.
     translated = translated_by_nat64(address)
     return None if translated is None else _judge(policy, translated, port)
 
 
 def _opens(network: Network, special: SpecialRange, address: Address) -> bool:
-    """Whether an allowed network opens the address: metadata services lie inside of ranges with honest receivers."""
+    """Return whether an allowed network covers the address. A metadata service must be listed on its own."""
     return address in network and (special.reason is not RefusalReason.METADATA or network.num_addresses == 1)
 
 
 def _refuse(special: SpecialRange) -> Refusal:
-    # The range is named, not the address: what a name resolves to inside this network is not for its tenants.
+    # Report the range and not the address, so that tenants cannot probe internal DNS.
     detail = f"the address is in {special.network} ({special.name}); use a public address"
     if special.reason not in NEVER_OPENED:
-        detail += ", or have the operator open it with RELAY_EGRESS_ALLOW_CIDRS"
+        detail += ", or ask the operator to allow it with RELAY_EGRESS_ALLOW_CIDRS"
     if special.reason is RefusalReason.METADATA:
-        detail += ", which has to name this address alone"
+        detail += ", which must list this address on its own"
     if special.reason in OPENED_FOR_DEVELOPMENT:
-        detail += ", or on a development machine with RELAY_ALLOW_PRIVATE_ENDPOINTS=true"
+        detail += ", or set RELAY_ALLOW_PRIVATE_ENDPOINTS=true on a development machine"
     return Refusal(special.reason, detail)

@@ -1,7 +1,6 @@
-"""Why a url or an address is refused: one word for programs, one sentence for people.
+"""The reasons for rejecting a URL or address.
 
-Owns the closed set of reasons. The same word is stored with the attempt, counted and shown. Invariant: a sentence says
-what to do about it and holds neither a credential nor an address that only this network's resolver could know.
+A rejection's message says how to fix the problem. It never contains a credential or a resolved internal address.
 """
 
 from __future__ import annotations
@@ -11,7 +10,7 @@ from enum import StrEnum
 
 
 class RefusalReason(StrEnum):
-    """What the egress policy objects to: first the url's own form, then the address behind it."""
+    """The reason for an egress rejection. URL problems are listed first, then address problems."""
 
     MALFORMED = "malformed"
     TOO_LONG = "too_long"
@@ -40,7 +39,7 @@ class RefusalReason(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Refusal:
-    """A decision not to send: the reason, and a sentence that says what to do instead."""
+    """A rejected destination, with a reason code and a message for the user."""
 
     reason: RefusalReason
     detail: str

@@ -1,10 +1,9 @@
-"""Chat endpoints: how they are addressed, what their tokens look like, and which of them share one credential.
+"""URLs and tokens of chat endpoints.
 
-Owns the forms. A chat's url names the chat and nothing else, like `telegram://-1001234567890` or `discord://4711`; the
-token is the endpoint's secret, and the platform's own address is a setting. The url that a platform shows has the token
-inside, where it would be seen: such a one is told from any other, and refused. Both become parts of a path, so both are
-taken in a form that needs no escaping, or refused. Invariant: reading a chat's url gives that same url again, and
-neither a chat nor a token that was accepted can end the part of the path that it stands in.
+A chat URL identifies only the chat, as in `telegram://-1001234567890` or `discord://4711`. The token is the endpoint's
+secret, and the platform's base URL is a setting. A platform's own URL contains the token, so it is rejected.
+
+The chat ID and the token are inserted into a request path, so only forms that need no escaping are accepted.
 """
 
 from __future__ import annotations
@@ -32,27 +31,27 @@ _HIGHEST_CHAT = 2**63 - 1
 _HIGHEST_SNOWFLAKE = 2**64 - 1
 
 _HOW_TO_WRITE = {
-    Transport.TELEGRAM: "write telegram:// and the chat's number or a channel's @name, like telegram://-1001234567890",
-    Transport.DISCORD: "write discord:// and the webhook's number, like discord://1234567890123456789",
+    Transport.TELEGRAM: "use telegram:// followed by the chat ID or a channel's @name, such as telegram://-1001234567890",
+    Transport.DISCORD: "use discord:// followed by the webhook ID, such as discord://1234567890123456789",
 }
 
 
 @dataclass(frozen=True, slots=True)
 class Chat:
-    """Where a chat endpoint's messages go. `place` is the chat's or the webhook's number, or a channel's @name."""
+    """The destination of a chat endpoint. `chat_id` is a chat ID, a webhook ID or a channel's @name."""
 
     transport: Transport
     place: str
 
     @property
     def url(self) -> str:
-        """The normal form, which is stored and shown."""
+        """The normalized URL that is stored and displayed."""
         return f"{self.transport}://{self.place}"
 
 
 @dataclass(frozen=True, slots=True)
 class _TokenForm:
-    """How a platform writes its tokens; `secret_part` is the group that nobody may see."""
+    """A platform's token format. `secret_part` is the regex group that must stay secret."""
 
     pattern: re.Pattern[str]
     secret_part: int
@@ -63,19 +62,20 @@ _PUBLIC_BASES = {
     Transport.TELEGRAM: ("https://api.telegram.org",),
     Transport.DISCORD: ("https://discord.com/api", "https://discordapp.com/api"),
 }
-"""Where the platforms are for everybody, names below included (`ptb.discord.com`, say)."""
+"""The platforms' public base URLs. Subdomains such as `ptb.discord.com` also match."""
 
 _WITH_A_TOKEN = {
     Transport.TELEGRAM: re.compile(r"/+(?:file/+)?bot(?P<place>)[^/]+"),
     Transport.DISCORD: re.compile(r"/+(?:v[0-9]+/+)?webhooks/+(?P<place>[^/]+)/+[^/]+", re.IGNORECASE),
 }
-"""What stands after the base address in a url that holds a token."""
+"""Patterns for the path after the base URL when it contains a token."""
 
 _HOW_TO_GIVE = {
-    Transport.TELEGRAM: "this is a Telegram bot's url, and whoever sees it has the bot's token: write"
-    " telegram:// and the chat's number or a channel's @name, and give the token as `secret` (--secret-file)",
-    Transport.DISCORD: "this is a Discord webhook's url, and whoever sees it has the token at its end: write {},"
-    " and give the token as `secret` (--secret-file)",
+    Transport.TELEGRAM: (
+        "this Telegram URL would expose the bot token: use telegram:// followed by the chat ID or a channel's "
+        "@name, and pass the token as `secret` (--secret-file)"
+    ),
+    Transport.DISCORD: "this Discord URL exposes the token: use {}, and pass the token as `secret` (--secret-file)",
 }
 
 
@@ -83,26 +83,31 @@ _TOKENS = {
     Transport.TELEGRAM: _TokenForm(
         re.compile(r"[0-9]+:([A-Za-z0-9_-]+)"),
         1,
-        "the secret of a telegram endpoint is the bot's token, as its maker shows it: digits, a colon, then letters,"
-        " digits, _ and -",
+        (
+            "the secret of a Telegram endpoint must be the bot token from BotFather: digits, a colon, then "
+            "letters, digits, _ and -"
+        ),
     ),
     Transport.DISCORD: _TokenForm(
         re.compile(r"[A-Za-z0-9_-]+"),
         0,
-        "the secret of a discord endpoint is the webhook's token, the last part of its url: letters, digits, _ and -",
+        (
+            "the secret of a Discord endpoint must be the webhook token, which is the last part of its URL: "
+            "letters, digits, _ and -"
+        ),
     ),
 }
 
 
 def transport_of(url: str) -> Transport:
-    """The transport that a url's scheme asks for: `http` for every scheme that is no chat's."""
+    """Return the chat transport for a URL's scheme, or `http` for any other scheme."""
     scheme = _SCHEME.match(url)
     name = scheme[1].lower() if scheme else ""
     return Transport(name) if name in CHAT_TRANSPORTS else Transport.HTTP
 
 
 def read_chat(transport: Transport, url: str) -> Chat | Refusal:
-    """Read the url of an endpoint of that chat transport. Never raises, whatever the text."""
+    """Parse a chat endpoint's URL. Never raises."""
     scheme = _SCHEME.match(url)
     if scheme is None or scheme[1].lower() != transport:
         return Refusal(RefusalReason.SCHEME, _HOW_TO_WRITE[transport])
@@ -113,9 +118,9 @@ def read_chat(transport: Transport, url: str) -> Chat | Refusal:
 
 
 def refuse_token_in_url(target: Target, bases: Mapping[Transport, str]) -> Refusal | None:
-    """The refusal of an http url that is a chat platform's with a token inside; it holds nothing of the token.
+    """Reject an HTTP URL that contains a chat platform's token, without quoting the token.
 
-    `bases` are the addresses at which the installation has its platforms.
+    `bases` holds the platform base URLs configured for this installation.
     """
     path = unquote(target.path.partition("?")[0])
     for transport, pattern in _WITH_A_TOKEN.items():
@@ -127,7 +132,7 @@ def refuse_token_in_url(target: Target, bases: Mapping[Transport, str]) -> Refus
 
 
 def _base_paths(target: Target, bases: tuple[str, ...]) -> Iterator[str]:
-    """The paths of those bases that are on the target's host."""
+    """Yield the paths of the base URLs that match the target's host."""
     for base in map(read_target, bases):
         if isinstance(base, Target) and (target.host == base.host or target.host.endswith(f".{base.host}")):
             yield base.path.rstrip("/")
@@ -144,7 +149,7 @@ def _is_snowflake(place: str) -> bool:
 
 
 def check_token(transport: Transport, text: str) -> Secret:
-    """The token of a chat endpoint. Raises `InvalidSecret`, whose message holds nothing of the text."""
+    """Validate a chat token, or raise `InvalidSecret` without quoting it."""
     form = _TOKENS[transport]
     if len(text) > LONGEST_TOKEN or not form.pattern.fullmatch(text):
         raise InvalidSecret(f"{form.sentence}; at most {LONGEST_TOKEN} characters")
@@ -152,16 +157,16 @@ def check_token(transport: Transport, text: str) -> Secret:
 
 
 def secret_part(transport: Transport, token: Secret) -> str:
-    """What of a token must not be seen anywhere; what stands before it is the bot's public number."""
+    """Return the secret part of a token, without a Telegram bot's public ID."""
     form = _TOKENS[transport]
     found = form.pattern.fullmatch(token.expose())
     return token.expose() if found is None else found[form.secret_part]
 
 
 def credential_of(transport: Transport, secret: Secret) -> bytes | None:
-    """What tells that two endpoints use one token, so that a platform's 429 to one of them is meant for both.
+    """Return a one-way hash of a chat token, or None for HTTP endpoints.
 
-    A digest, from which nobody gets back to the token. None for `http`, where each endpoint stands alone.
+    Endpoints with the same hash share a token, so a 429 for one of them applies to all.
     """
     if transport not in CHAT_TRANSPORTS:
         return None

@@ -1,7 +1,7 @@
-"""An endpoint's configuration: where to send, how to sign, how often, how long.
+"""Endpoint configuration.
 
-Owns the closed sets of choices and the limits on them. What an endpoint is *doing* (breaker, bucket, holds) is kept
-apart, in `endpoint_state`. Invariant: a configuration that was accepted can be sent to without further checks of form.
+A configuration that was accepted needs no further syntax checks at send time. Runtime state, such as the circuit
+breaker, rate limit and holds, is stored separately in `endpoint_state`.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from relay.domain.delivery.backoff import RetryPolicy
 
 
 class Transport(StrEnum):
-    """How a delivery becomes a request."""
+    """The protocol used to deliver events to an endpoint."""
 
     HTTP = "http"
     TELEGRAM = "telegram"
@@ -24,7 +24,7 @@ class Transport(StrEnum):
 
 
 class SignatureProfile(StrEnum):
-    """Whose verification library the receiver uses."""
+    """The signature scheme, named after the verification library that the receiver uses."""
 
     RELAY = "relay"
     STANDARD = "standard"
@@ -34,15 +34,14 @@ class SignatureProfile(StrEnum):
 
 
 class AckMode(StrEnum):
-    """What proves that the endpoint processed the event: its 2xx, or a call of its own."""
+    """How an endpoint acknowledges a delivery: with a 2xx response, or with a separate API call."""
 
     RESPONSE = "response"
     EXPLICIT = "explicit"
 
 
 class EndpointState(StrEnum):
-    """Whether deliveries leave (`active`), or are held by a person (`paused`) or by the endpoint's own word
-    that it is gone (`disabled`)."""
+    """Whether the endpoint is `active`, `paused` by a user, or `disabled` after it reported that it is gone."""
 
     ACTIVE = "active"
     PAUSED = "paused"
@@ -51,11 +50,11 @@ class EndpointState(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Destination:
-    """What the dispatcher needs to know of an endpoint in order to send to it.
+    """The endpoint data that a dispatcher needs in order to send.
 
-    `revision` grows with every change, so a destination can be kept until a claim names a newer one. `previous_secret`
-    signs beside `secret` while a claim says that the overlap of a rotation still runs. `timeout_seconds` is None where
-    the installation's total timeout counts.
+    `revision` increases with every change, so this can be cached until a claim reports a newer one. `previous_secret`
+    also signs during the overlap period of a rotation. `timeout_seconds` is None to use the installation's total
+    timeout.
     """
 
     endpoint_id: UUID
@@ -75,10 +74,10 @@ class Destination:
 
 @dataclass(frozen=True, slots=True)
 class EndpointConfig:
-    """What a user chooses about an endpoint, already checked.
+    """The validated, user-configurable options of an endpoint.
 
-    `rate_per_second` and `burst` shape its token bucket; `max_in_flight` bounds its requests under way per dispatcher
-    process. `retry` is None where the installation's policy counts, else the object that the user wrote, checked.
+    `rate_per_second` and `burst` configure its token bucket. `max_in_flight` limits its concurrent requests per
+    dispatcher process. `retry` holds the user's overrides, or None to use the installation's policy.
     """
 
     name: str
@@ -97,9 +96,11 @@ class EndpointConfig:
 
 @dataclass(frozen=True, slots=True)
 class Endpoint:
-    """An endpoint as its tenant sees it; no secret in it. `closed_by` is the gate of its lane that is closed (a
-    `DeferralReason`), None while deliveries leave, and `opens_at` when time opens it. `revision` grows with every
-    change of its configuration, state or secret."""
+    """An endpoint as shown to its tenant, without secrets.
+
+    `closed_by` is the `DeferralReason` that currently blocks deliveries, if any, and `opens_at` is when that block
+    expires. `revision` increases with every change to the configuration, state or secret.
+    """
 
     id: UUID
     tenant: str

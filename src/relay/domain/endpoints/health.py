@@ -1,7 +1,6 @@
-"""How an endpoint does, out of its last attempts: how many succeeded, how long they took, what failed and why.
+"""Summarize an endpoint's recent attempts: success rate, latency and failure causes.
 
-Owns the counting. It knows the attempts that it is given and says over which stretch of time they are all there were.
-Invariant: what waits behind a gate (`deferred`) is no attempt, so it spoils no rate.
+Deferrals are not attempts, so they do not affect the success rate.
 """
 
 from __future__ import annotations
@@ -17,11 +16,11 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.telemetry.signals import share_of
 
 SLOTS = 30
-"""Into how many parts of the same length a stretch is cut."""
+"""Number of equal intervals that a time window is divided into."""
 
 
 class RecentAttempt(NamedTuple):
-    """An attempt, or a wait, of a delivery to the endpoint."""
+    """An attempt or deferral of a delivery to the endpoint."""
 
     at: datetime
     outcome_class: OutcomeClass
@@ -34,7 +33,7 @@ class RecentAttempt(NamedTuple):
 
 
 class Cause(NamedTuple):
-    """Why attempts failed."""
+    """The fields by which failures are grouped."""
 
     outcome_class: OutcomeClass
     reason: str | None
@@ -44,7 +43,7 @@ class Cause(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class FailureGroup:
-    """The failures of one cause; the receipt and the delivery are those of the last one."""
+    """The failures that share a cause. The receipt and delivery IDs belong to the most recent one."""
 
     cause: Cause
     count: int
@@ -55,7 +54,7 @@ class FailureGroup:
 
 @dataclass(frozen=True, slots=True)
 class Slot:
-    """A part of a stretch, from that instant on: how many attempts of each class began in it."""
+    """The number of attempts per outcome class in the interval that starts at `at`."""
 
     at: datetime
     counts: dict[OutcomeClass, int]
@@ -63,7 +62,7 @@ class Slot:
 
 @dataclass(frozen=True, slots=True)
 class Rates:
-    """What came of the attempts since an instant. `p50_ms` and `p95_ms` are of those that took a time, None without."""
+    """Statistics for the attempts in a time window. The percentiles are None if no attempt has a duration."""
 
     since: datetime
     until: datetime
@@ -74,18 +73,21 @@ class Rates:
 
     @property
     def success_rate(self) -> float | None:
-        """Between 0 and 1, None without an attempt."""
+        """The fraction of attempts that succeeded, or None if there were none."""
         return self.succeeded / self.attempts if self.attempts else None
 
 
 def newest(attempts: Sequence[RecentAttempt], *, now: datetime, within_seconds: float, most: int) -> datetime:
-    """Since when the attempts, the last first, are all there were: so long ago, or where the first `most` end."""
+    """Return the start of the period that `attempts` (newest first) covers completely.
+
+    This is `window_seconds` ago, or later if the list was truncated at `limit`.
+    """
     bound = now - timedelta(seconds=within_seconds)
     return max(bound, attempts[most - 1].at) if len(attempts) >= most else bound
 
 
 def rates(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> Rates:
-    """What came of those attempts that began since then."""
+    """Return statistics for the attempts that started at or after `since`."""
     counted = [each for each in attempts if each.at >= since and each.outcome_class is not OutcomeClass.DEFERRED]
     times = [each.total_ms for each in counted if each.total_ms is not None]
     return Rates(
@@ -99,7 +101,7 @@ def rates(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime
 
 
 def slots(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> list[Slot]:
-    """The stretch in `SLOTS` parts."""
+    """Count the attempts in each of `TIME_BUCKETS` equal intervals."""
     length = (until - since) / SLOTS
     counts: list[Counter[OutcomeClass]] = [Counter() for _ in range(SLOTS)]
     for each in attempts:
@@ -110,7 +112,7 @@ def slots(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime
 
 
 def failures(attempts: Iterable[RecentAttempt]) -> list[FailureGroup]:
-    """The failures by cause, the most frequent first; the attempts come the last first."""
+    """Group failures by cause, most frequent first. `attempts` must be ordered newest first."""
     last: dict[Cause, RecentAttempt] = {}
     counts: Counter[Cause] = Counter()
     for each in attempts:

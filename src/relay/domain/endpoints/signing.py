@@ -1,8 +1,6 @@
-"""Signatures: what proves to a receiver that a request came from Relay and arrived as it was sent.
+"""Sign outgoing requests so that receivers can verify their origin and integrity.
 
-Owns the signature profiles, the rules for secrets and the names of the signature headers. Every profile is an
-HMAC-SHA256 over the exact bytes of the body; a profile is nothing but a choice of key, signed text and headers, made so
-that the vendor's own library verifies it:
+Every profile is an HMAC-SHA256 over the exact body bytes, arranged so that the vendor's own library can verify it:
 
     profile    key                           signed                  header
     relay      UTF-8 of the whole secret     <seconds>.<body>        Relay-Signature: v1=<hex>[,v1=<hex>]
@@ -11,16 +9,15 @@ that the vendor's own library verifies it:
     github     UTF-8 of the whole secret     <body>                  X-Hub-Signature-256: sha256=<hex>
     none       –                             –                       –
 
-While a rotation's overlap runs, the previous secret signs beside the new one, newest first; github's header has room
-for one signature, so there the new secret signs alone. Invariant: a signer is made once per set of secrets and holds
-them only as hash states, which no printable form shows.
+During the overlap period of a rotation, both secrets sign, newest first. GitHub's header holds one signature, so that
+profile uses only the new secret. A signer keeps secrets only as hash states, which are never printed.
 
-Secrets, published rule (checked when they are written, so that signing cannot fail):
+Secrets are validated when they are saved, so signing cannot fail:
 
-- Relay makes `whsec_` + base64 of 32 random bytes: right for every profile, and exactly what vendors' libraries take.
-- A secret of one's own for `standard` is `whsec_` + base64 (standard alphabet, padded) of 24 to 64 bytes.
-- For every other profile it is 16 to 256 printable ASCII characters, spaces only inside. All of it is the key, a
-  `whsec_` at its start included.
+- A generated secret is `whsec_` + base64 of 32 random bytes, and works with every profile.
+- A custom secret for `standard` is `whsec_` + base64 (standard alphabet, padded) of 24 to 64 bytes.
+- A custom secret for any other profile is 16 to 256 printable ASCII characters without leading or trailing spaces. The
+  whole string is the key, including any `whsec_` prefix.
 """
 
 from __future__ import annotations
@@ -45,7 +42,7 @@ GITHUB_SIGNATURE = "X-Hub-Signature-256"
 GITHUB_EVENT = "X-GitHub-Event"
 GITHUB_DELIVERY = "X-GitHub-Delivery"
 
-SECRET_PREFIX = "whsec_"  # noqa: S105 - it names the kind, it is not one
+SECRET_PREFIX = "whsec_"  # noqa: S105 - a prefix, not a secret
 SECRET_ENTROPY_BYTES = 32
 
 _MIN_KEY_BYTES, _MAX_KEY_BYTES = 24, 64
@@ -58,14 +55,14 @@ Headers = tuple[tuple[str, str], ...]
 
 
 class InvalidSecret(ValueError):
-    """The text is no secret for that profile. The message says what to do and holds nothing of the text."""
+    """The secret is invalid for the profile. The message says how to fix it and never quotes it."""
 
 
 class _Key:
-    """HMAC-SHA256 with the key already absorbed: RFC 2104, 4 (keeping the two intermediate hash states).
+    """An HMAC-SHA256 key with precomputed inner and outer hash states (RFC 2104, section 4).
 
-    Half the time of `hmac.digest`, which hashes both padded keys anew for each message; a test holds it to that
-    function's results.
+    This takes half the time of `hmac.digest`, which rehashes both padded keys for every message. A test checks that the
+    results match.
     """
 
     __slots__ = ("_inner", "_outer")
@@ -78,7 +75,7 @@ class _Key:
         self._outer = hashlib.sha256(block.translate(_OUTER_PAD))
 
     def code(self, prefix: bytes, body: bytes) -> bytes:
-        """The 32 bytes that authenticate `prefix` and `body`."""
+        """Return the HMAC of `prefix` followed by `body`."""
         inner = self._inner.copy()
         inner.update(prefix)
         inner.update(body)
@@ -89,13 +86,13 @@ class _Key:
 
 @dataclass(frozen=True, slots=True)
 class Signer:
-    """A profile with its keys ready, newest first; made by `prepare`, used for any number of requests."""
+    """A reusable signer with its keys, newest first. Use `create_signer` to build one."""
 
     profile: SignatureProfile
     keys: tuple[_Key, ...] = field(repr=False)
 
     def headers(self, timestamp: int, delivery_id: UUID, event_type: str, body: bytes) -> Headers:
-        """The signature headers of one attempt: `timestamp` in Unix seconds, `body` exactly as it is sent."""
+        """Return the signature headers for one attempt. `timestamp` is in Unix seconds."""
         match self.profile:
             case SignatureProfile.RELAY:
                 return _relay(self.keys, timestamp, body)
@@ -112,9 +109,9 @@ class Signer:
 
 
 def prepare(profile: SignatureProfile, secrets: tuple[Secret, ...]) -> Signer:
-    """Make a signer from the secrets, newest first: one, or two while a rotation's overlap runs.
+    """Build a signer from one secret, or from two (newest first) during a rotation.
 
-    Raises `InvalidSecret` if a `standard` secret is not of its form, `ValueError` if there is none to sign with.
+    Raises `InvalidSecret` if a `standard` secret is malformed, and `ValueError` if there are no secrets.
     """
     if profile is SignatureProfile.NONE:
         return Signer(profile, ())
@@ -125,21 +122,23 @@ def prepare(profile: SignatureProfile, secrets: tuple[Secret, ...]) -> Signer:
 
 
 def new_secret(entropy: bytes) -> Secret:
-    """Make a secret that suits every profile from `SECRET_ENTROPY_BYTES` random bytes."""
+    """Build a secret that works with every profile from `SECRET_ENTROPY_BYTES` random bytes."""
     if len(entropy) != SECRET_ENTROPY_BYTES:
-        raise ValueError(f"a secret is made from {SECRET_ENTROPY_BYTES} random bytes")
+        raise ValueError(f"a secret requires {SECRET_ENTROPY_BYTES} random bytes")
     return Secret(SECRET_PREFIX + b64encode(entropy).decode())
 
 
 def check_secret(profile: SignatureProfile, text: str) -> Secret:
-    """Take a secret of the customer's own. Raises `InvalidSecret` unless the profile's rule (above) is met.
+    """Validate a custom secret for a profile, or raise `InvalidSecret`.
 
-    A change of profile needs the check anew: what is right for `stripe` need not be for `standard`.
+    Validate again when the profile changes: a valid `stripe` secret may be invalid for `standard`.
     """
     if text.startswith("v1,"):
-        raise InvalidSecret("leave out the v1, in front: the secret starts with whsec_")
+        raise InvalidSecret("remove the leading v1, from the secret; it should start with whsec_")
     if not _TEXT_SECRET.fullmatch(text):
-        raise InvalidSecret("a secret has 16 to 256 printable ASCII characters, with spaces only inside")
+        raise InvalidSecret(
+            "the secret must be 16 to 256 printable ASCII characters without leading or trailing spaces"
+        )
     if profile is SignatureProfile.STANDARD:
         _decode_standard(text)
     return Secret(text)
@@ -148,18 +147,20 @@ def check_secret(profile: SignatureProfile, text: str) -> Secret:
 def _decode_standard(text: str) -> bytes:
     encoded = text.removeprefix(SECRET_PREFIX)
     if len(encoded) == len(text):
-        raise InvalidSecret("a secret for Standard Webhooks starts with whsec_")
+        raise InvalidSecret("a Standard Webhooks secret must start with whsec_")
     try:
         key = b64decode(encoded, validate=True)
     except ValueError:
         key = b""
-    # The comparison refuses what decoders take in different ways: stray bits in the last character, odd padding.
+    # Re-encoding rejects input that decoders treat differently, such as stray bits or unusual padding.
     if b64encode(key).decode() != encoded:
         raise InvalidSecret(
-            "after whsec_ belongs base64 in the standard alphabet (with + and /), padded with = to a multiple of four"
+            "whsec_ must be followed by standard base64 (using + and /), padded with = to a multiple of four characters"
         )
     if not _MIN_KEY_BYTES <= len(key) <= _MAX_KEY_BYTES:
-        raise InvalidSecret(f"after whsec_ belongs base64 of {_MIN_KEY_BYTES} to {_MAX_KEY_BYTES} random bytes")
+        raise InvalidSecret(
+            f"whsec_ must be followed by the base64 of {_MIN_KEY_BYTES} to {_MAX_KEY_BYTES} random bytes"
+        )
     return key
 
 
@@ -173,7 +174,7 @@ def _relay(keys: tuple[_Key, ...], timestamp: int, body: bytes) -> Headers:
 def _standard(keys: tuple[_Key, ...], timestamp: int, message_id: str, body: bytes) -> Headers:
     seconds = str(timestamp)
     prefix = f"{message_id}.{seconds}.".encode()
-    # Exactly one space between two: the Python receiver library breaks on more.
+    # Use exactly one space as the separator. The Python receiver library fails on more.
     signature = " ".join(["v1," + b64encode(key.code(prefix, body)).decode() for key in keys])
     return (WEBHOOK_ID, message_id), (WEBHOOK_TIMESTAMP, seconds), (WEBHOOK_SIGNATURE, signature)
 

@@ -1,9 +1,6 @@
-"""CloudEvents 1.0: what makes attributes an event, how a header holds one, and what two events of one name share.
+"""Validate CloudEvents 1.0 attributes, decode their headers and derive idempotency keys.
 
-Owns the rules of the specification that a relay has to judge by; which part of a request holds what is the gateway's.
-Nothing of an event is changed here. Invariant: an event that passes has an id, a source and a type, and its key
-differs from that of every other pair of source and id.
-Source: CloudEvents 1.0.2, spec.md (attributes and their types) and bindings/http-protocol-binding.md, 3.1.3.2.
+Events are never modified. See CloudEvents 1.0.2: spec.md, and section 3.1.3.2 of the HTTP protocol binding.
 """
 
 from __future__ import annotations
@@ -20,14 +17,14 @@ from relay.domain.events.routing import InvalidEventType, check_event_type
 
 SPECVERSION = "1.0"
 LONGEST_ID = 255
-"""Characters of an event's id. The specification has no bound, but the id is what receipts are found by."""
+"""Maximum length of an event ID. The specification has no limit, but Relay looks up receipts by this ID."""
 
 _REQUIRED = ("specversion", "id", "source", "type")
 OF_TEXT = frozenset({*_REQUIRED, "subject", "time", "dataschema", "datacontenttype"})
-"""The attributes that are text of one kind or another; an extension may also be a boolean or a whole number."""
+"""The attributes that must be strings. Extension attributes may also be booleans or integers."""
 
 _NAME = re.compile(r"[a-z0-9]+")
-# C0 and C1 controls, surrogates without their other half, and the noncharacters of each plane
+# C0 and C1 control characters, lone surrogates and the noncharacters of each plane.
 _NOT_IN_A_STRING = re.compile(
     "[\x00-\x1f\x7f-\x9f\ud800-\udfff\ufdd0-\ufdef"
     + "".join(f"{chr(n + 0xFFFE)}{chr(n + 0xFFFF)}" for n in range(0, 0x110000, 0x10000))
@@ -47,12 +44,12 @@ _ESCAPED = re.compile(r"\\(.)")
 
 
 class InvalidCloudEvent(ValueError):
-    """The attributes are no CloudEvent that Relay takes; the message names one and says what it should be."""
+    """The CloudEvent is invalid. The message names the attribute and its expected format."""
 
 
 @dataclass(frozen=True, slots=True)
 class CloudEvent:
-    """What Relay needs to know of one."""
+    """The attributes of a CloudEvent that Relay uses."""
 
     id: str
     source: str
@@ -60,42 +57,42 @@ class CloudEvent:
 
     @property
     def key(self) -> str:
-        """The event's idempotency key: the same for the same source and id, and no other.
+        """The event's idempotency key, which is unique to its source and ID.
 
-        `cloudevent-` and the SHA-256, in hexadecimal, of the UTF-8 of source, space, id. A source has no space in it,
-        so no two pairs make one text; the digest makes a key of any of them.
+        It is `cloudevent-` followed by the hexadecimal SHA-256 of the source, a space and the ID. A source cannot
+        contain a space, so different pairs never produce the same input.
         """
         return f"cloudevent-{hashlib.sha256(f'{self.source} {self.id}'.encode()).hexdigest()}"
 
 
 def check_cloudevent(attributes: Mapping[str, str]) -> CloudEvent:
-    """The event with these context attributes, each as the text that it stands for. Raises `InvalidCloudEvent`."""
+    """Validate decoded context attributes and return the event, or raise `InvalidCloudEvent`."""
     for name, value in attributes.items():
         _check_name(name)
         if _NOT_IN_A_STRING.search(value):
-            raise InvalidCloudEvent(f"{name} has a control character, half a surrogate pair or a noncharacter in it")
+            raise InvalidCloudEvent(f"{name} must not contain control characters, lone surrogates or noncharacters")
     for name in _REQUIRED:
         if not attributes.get(name):
-            raise InvalidCloudEvent(f"a CloudEvent has a non-empty {name}")
+            raise InvalidCloudEvent(f"the CloudEvent attribute {name} is required and must not be empty")
     if attributes["specversion"] != SPECVERSION:
-        raise InvalidCloudEvent(f"specversion is {SPECVERSION}; no other is taken")
+        raise InvalidCloudEvent(f"specversion must be {SPECVERSION}")
     if len(attributes["id"]) > LONGEST_ID:
-        raise InvalidCloudEvent(f"id has at most {LONGEST_ID} characters")
+        raise InvalidCloudEvent(f"id must be at most {LONGEST_ID} characters long")
     if not is_uri_reference(attributes["source"]):
-        raise InvalidCloudEvent("source is a URI reference (RFC 3986), for example /billing or https://example.com/a")
+        raise InvalidCloudEvent("source must be a URI reference (RFC 3986), such as /billing or https://example.com/a")
     try:
         check_event_type(attributes["type"])
     except InvalidEventType as fault:
-        raise InvalidCloudEvent(f"type becomes the event's type in Relay: {fault}") from None
+        raise InvalidCloudEvent(f"type is invalid: {fault}") from None
     _check_optional(attributes)
     return CloudEvent(attributes["id"], attributes["source"], attributes["type"])
 
 
 def decode_header(value: str) -> str:
-    """What a `ce-` header's value stands for: quotes are taken off, and percent-encoding is undone once.
+    """Unquote a `ce-` header value and percent-decode it once.
 
-    A percent sign that begins no code stands for itself, as in what older libraries send. Raises `InvalidCloudEvent`
-    where the bytes are not UTF-8.
+    A percent sign that does not start an escape is kept, because older libraries send such values. Raises
+    `InvalidCloudEvent` if the result is not UTF-8.
     """
     quoted = _QUOTED.fullmatch(value)
     text = value if quoted is None else _ESCAPED.sub(r"\1", quoted[1])
@@ -104,32 +101,32 @@ def decode_header(value: str) -> str:
     try:
         return unquote_to_bytes(text).decode()
     except UnicodeDecodeError:
-        raise InvalidCloudEvent("is percent-encoded, but not from UTF-8") from None
+        raise InvalidCloudEvent("is not valid UTF-8 after percent-decoding") from None
 
 
 def is_uri_reference(text: str) -> bool:
-    """Whether a non-empty text is a URI reference by its characters (RFC 3986, 4.1)."""
+    """Return whether the text is non-empty and uses only the characters of a URI reference (RFC 3986, 4.1)."""
     return _URI_REFERENCE.fullmatch(text) is not None
 
 
 def _check_name(name: str) -> None:
     if not _NAME.fullmatch(name) or name == "data":
         raise InvalidCloudEvent(
-            f"{name[:64]!a} is no name of an attribute: those have a-z and 0-9 only, and none is data"
+            f"{name[:64]!a} is not a valid attribute name: use only a-z and 0-9, and not the name data"
         )
 
 
 def _check_optional(attributes: Mapping[str, str]) -> None:
     if attributes.get("subject") == "":
-        raise InvalidCloudEvent("subject, where it is given, is not empty")
+        raise InvalidCloudEvent("subject must not be empty")
     if (time := attributes.get("time")) is not None and not _is_time(time):
-        raise InvalidCloudEvent("time is a timestamp of RFC 3339, for example 2026-01-31T12:00:00Z")
+        raise InvalidCloudEvent("time must be an RFC 3339 timestamp, such as 2026-01-31T12:00:00Z")
     schema = attributes.get("dataschema")
     if schema is not None and not (_SCHEME.match(schema) and is_uri_reference(schema)):
-        raise InvalidCloudEvent("dataschema is an absolute URI (RFC 3986)")
+        raise InvalidCloudEvent("dataschema must be an absolute URI (RFC 3986)")
     media = attributes.get("datacontenttype")
     if media is not None and not _MEDIA_TYPE.fullmatch(media):
-        raise InvalidCloudEvent("datacontenttype is a media type, for example application/json")
+        raise InvalidCloudEvent("datacontenttype must be a media type, such as application/json")
 
 
 def _is_time(text: str) -> bool:

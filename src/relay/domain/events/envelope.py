@@ -1,7 +1,6 @@
-"""The envelope: what is fixed about an event once it is journaled.
+"""The envelope, which is the immutable record of an event, and its position in the journal.
 
-Owns the shape and the text form of a journal position. The payload is bytes and stays bytes: it is hashed, stored,
-signed and sent as it came. Invariant: nothing in an envelope changes after the append.
+The payload is hashed, stored, signed and sent as the exact bytes that were received.
 """
 
 from __future__ import annotations
@@ -13,17 +12,16 @@ from typing import NamedTuple
 from uuid import UUID
 
 PARTITIONS = 16
-"""How many numbered journal partitions there are; a tenant keeps to one."""
+"""Number of journal partitions. Each tenant uses exactly one."""
 
 LARGEST_NUMBER = (1 << 63) - 1
-"""As far as a partition can count."""
 
 _POSITION = re.compile(r"p([0-9]{2}):([1-9][0-9]{0,18})")
 
 
 @dataclass(frozen=True, slots=True)
 class JournalPosition:
-    """A place in the journal: partition (0–15) and gapless number (from 1), assigned at commit."""
+    """A journal position: a partition (0–15) and a gapless sequence number (from 1) assigned at commit."""
 
     partition: int
     number: int
@@ -33,20 +31,20 @@ class JournalPosition:
 
     @classmethod
     def parse(cls, text: str) -> JournalPosition:
-        """Read `p07:18442913`. Raises `ValueError` for anything else."""
+        """Parse a position such as `p07:18442913`, or raise `ValueError`."""
         match = _POSITION.fullmatch(text)
         if match is None or int(match[1]) >= PARTITIONS or int(match[2]) > LARGEST_NUMBER:
-            raise ValueError("a journal position looks like p07:18442913")
+            raise ValueError("a journal position must look like p07:18442913")
         return cls(int(match[1]), int(match[2]))
 
 
 class Envelope(NamedTuple):
-    """An event as the gateway wraps it, before the journal gives it a position.
+    """An event and its metadata, before the journal assigns it a position. This is a tuple for speed.
 
-    `received_at` is the gateway's clock in UTC; `checked_us` and `assigned_us` are microseconds from the request's
-    arrival until it was checked and until it had its receipt id. `forwarded` holds headers that travel on to each
-    attempt unchanged in meaning (`traceparent`, `tracestate`, `ce-*`), names in lower case; `hops` counts the relays
-    that the event went through before this one. A tuple, since one is made per event.
+    `received_at` is the gateway's time in UTC. `checked_us` and `assigned_us` are the microseconds from the request's
+    arrival until it was validated and until it had a receipt ID. `forwarded` holds the headers that are passed on to
+    each attempt (`traceparent`, `tracestate`, `ce-*`), with lowercase names. `hops` counts the Relay installations that
+    the event has already passed through.
     """
 
     receipt_id: UUID

@@ -1,7 +1,7 @@
-"""What keeps the gateway from taking an event that may be as it should be.
+"""Server-side reasons for not accepting an event.
 
-Owns these reasons. What is wrong with a request is another matter (`telemetry.RejectReason`). Invariant: each is the
-code of an answer with a 5xx status, so a number and what senders were told can be laid side by side.
+Each value is the error code of a 5xx response, so metrics can be compared with what senders saw. Client errors are in
+`RejectReason`.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from enum import StrEnum
 
 
 class FailureReason(StrEnum):
-    """Why an event was turned away for no fault of its sender's."""
+    """The server-side reason why an event was not accepted."""
 
     INTERNAL = "internal"
     JOURNAL_QUORUM = "journal_quorum"

@@ -1,7 +1,7 @@
-"""The receipt: when it closes, with which outcome, and the story that it tells.
+"""Receipt outcomes and timelines.
 
-Owns the outcomes, the boundaries and the order of a timeline. Invariant: a receipt closes once, when nothing that was
-expected is left, and its timeline never runs backwards, even where two clocks disagree.
+A receipt closes once, when none of its deliveries is outstanding. Its timeline never runs backward, even if clocks
+disagree.
 """
 
 from __future__ import annotations
@@ -14,18 +14,18 @@ from uuid import UUID
 
 
 class ReceiptOutcome(StrEnum):
-    """How a receipt closed."""
+    """The final outcome of a closed receipt."""
 
     DELIVERED = "delivered"
     DELIVERED_AFTER_REDRIVE = "delivered_after_redrive"
     CLOSED_INCOMPLETE = "closed_incomplete"
-    """A person discarded what was left."""
+    """A user discarded the remaining dead letters."""
     EXPIRED = "expired"
-    """It was pruned while still open."""
+    """Retention removed the receipt while it was still open."""
 
 
 class Boundary(StrEnum):
-    """A handoff on an event's way: gateway, journal, dispatcher, receipt."""
+    """A stage in an event's life: B1 gateway, B2 journal, B3 dispatcher, B4 receipt."""
 
     B1 = "B1"
     B2 = "B2"
@@ -34,11 +34,11 @@ class Boundary(StrEnum):
 
 
 class TimelineWhat(StrEnum):
-    """What a line of the timeline tells. Up to `routed` they are in the order in which an event meets them.
+    """The type of a timeline entry. The values up to `routed` are listed in the order in which they occur.
 
-    `confirmed` is the moment at which as many copies of the journal as are asked for hold the event; with one copy that
-    is its commit. `accepted` is the moment from which Relay owes the event: that of its confirmation, for then its 202
-    is due, whether it reaches the sender or not. An event that was never confirmed has neither.
+    `confirmed` is when the required number of journal copies have the event. With one copy, this is the commit.
+    `accepted` is when Relay becomes responsible for delivery. It has the same time as `confirmed`, whether or not the
+    202 reaches the sender. An event that was never confirmed has neither entry.
     """
 
     CHECKED = "checked"
@@ -71,11 +71,11 @@ _RANK = {what: rank for rank, what in enumerate(_ONCE)}
 
 
 def closes(expected: int, acked: int, *, discarded: int = 0, redriven: bool = False) -> ReceiptOutcome | None:
-    """The outcome with which a receipt closes at this progress, or None while something is still owed.
+    """Return the outcome with which a receipt closes, or None if deliveries are still outstanding.
 
-    `expected` counts the deliveries; an event that matched no rule has none, and its receipt stays open until it is
-    routed anew or its one dead letter is discarded. `discarded` counts dead letters that a person gave up; `redriven`
-    says whether anything of the receipt was ever sent again on demand.
+    `expected` is the number of deliveries. An event that matched no rule has none, and its receipt stays open until it
+    is routed again or its dead letter is discarded. `discarded` counts discarded dead letters. `redriven` is true if
+    any delivery was ever re-driven.
     """
     if acked + discarded < max(expected, 1):
         return None
@@ -86,7 +86,7 @@ def closes(expected: int, acked: int, *, discarded: int = 0, redriven: bool = Fa
 
 @dataclass(frozen=True, slots=True)
 class Moment:
-    """Something that happened to a receipt at an instant, to one consumer or (None) to the event as a whole."""
+    """A timestamped step in a receipt's history. `consumer` is None if it applies to the whole event."""
 
     what: TimelineWhat
     at: datetime
@@ -96,7 +96,7 @@ class Moment:
 
 @dataclass(frozen=True, slots=True)
 class TimelineEntry:
-    """A line of the timeline: `at_ms` milliseconds after the request reached the gateway (at least 0)."""
+    """A timeline entry, `at_ms` milliseconds after the request reached the gateway."""
 
     boundary: Boundary
     what: TimelineWhat
@@ -106,16 +106,16 @@ class TimelineEntry:
 
 
 def after(received_at: datetime, microseconds: int) -> datetime:
-    """The instant so long after the request's arrival, by the gateway's clock."""
+    """Return the time that is `microseconds` after the request's arrival, by the gateway's clock."""
     return received_at + timedelta(microseconds=microseconds)
 
 
 def timeline(received_at: datetime, moments: Iterable[Moment]) -> tuple[TimelineEntry, ...]:
-    """Tell the moments in order.
+    """Sort a receipt's history into a timeline.
 
-    An event's way to its routing is told in its logical order, the rest by time, moments of one instant as they were
-    given. `received_at` is the gateway's clock and most moments are PostgreSQL's: where a clock is behind, a moment is
-    shown no earlier than the one that it follows.
+    Steps up to routing are in logical order, and the rest are sorted by time, with ties in their given order.
+    `received_at` comes from the gateway's clock and most other times from PostgreSQL's, so each time is clamped to be
+    no earlier than the previous one.
     """
     ordered = sorted(moments, key=_place)
     entries: list[TimelineEntry] = []
@@ -129,5 +129,5 @@ def timeline(received_at: datetime, moments: Iterable[Moment]) -> tuple[Timeline
 
 
 def _place(moment: Moment) -> tuple[int, datetime, bool]:
-    """Where a moment stands: the way to routing first, then by time, a closing after what it closes."""
+    """Sort the ingest steps first, then by time, with the closing entry last among ties."""
     return _RANK.get(moment.what, len(_ONCE)), moment.at, moment.what is TimelineWhat.CLOSED

@@ -1,11 +1,9 @@
-"""Routing: which endpoints an event goes to.
+"""Route events to endpoints by event type.
 
-Owns the form of event types and patterns, and the rule set as one value with one version. Invariant: the answer depends
-on nothing but tenant, type and rule set; it names each endpoint once, in the order of the rules.
+The result depends only on the tenant, the event type and the rule set. It lists each endpoint once, in rule order.
 
-A pattern is an exact type, `invoice.*` for one or more further segments, or `*` for every type. So a type of n segments
-is matched by n + 1 patterns at most, and a rule set is a look-up table by pattern: however many rules there are,
-routing asks for those few.
+A pattern is an exact type, a prefix such as `invoice.*` that matches one or more further segments, or `*`. A type with
+n segments matches at most n + 1 patterns, so routing takes that many lookups however many rules there are.
 """
 
 from __future__ import annotations
@@ -24,33 +22,34 @@ _BELOW = ".*"
 
 
 class InvalidEventType(ValueError):
-    """The text is no event type; the message says what one looks like."""
+    """The event type is invalid. The message describes the expected format."""
 
 
 class InvalidPattern(ValueError):
-    """The text is no pattern of event types; the message says what one looks like."""
+    """The event type pattern is invalid. The message describes the expected format."""
 
 
 def check_event_type(text: str) -> str:
-    """Return the type as it is. Raises `InvalidEventType`; types are compared as written, case included."""
+    """Return the event type unchanged, or raise `InvalidEventType`. Types are case-sensitive."""
     if len(text) > LONGEST_TYPE or not _TYPE.fullmatch(text):
         raise InvalidEventType(
-            f"an event type is 1 to {LONGEST_TYPE} of A-Z a-z 0-9 _ - / in segments joined by single dots"
+            f"an event type must be 1 to {LONGEST_TYPE} characters from A-Z a-z 0-9 _ - /, in segments "
+            "separated by single dots"
         )
     return text
 
 
 def check_pattern(text: str) -> str:
-    """Return the pattern as it is. Raises `InvalidPattern`."""
+    """Return the pattern unchanged, or raise `InvalidPattern`."""
     stem = text.removesuffix(_BELOW)
     if text != ALL and (len(stem) > LONGEST_TYPE or not _TYPE.fullmatch(stem)):
-        raise InvalidPattern("a pattern is an event type, the beginning of one followed by .*, or * for all types")
+        raise InvalidPattern("a pattern must be an event type, a prefix followed by .*, or * for all types")
     return text
 
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """An endpoint's subscription: it wants the events of its tenant whose type matches one of the patterns."""
+    """An endpoint's subscription to its tenant's events whose type matches any of the patterns."""
 
     endpoint_id: UUID
     consumer: str
@@ -59,10 +58,10 @@ class Rule:
 
 
 class RuleSet:
-    """All rules in force at a version; it never changes, and one that differs little is made from it (`changed`).
+    """An immutable, versioned set of routing rules.
 
-    Each rule of an endpoint counts as if it were one rule with all of its patterns, in the place of the first. What a
-    tenant's look-up table costs is paid when the tenant's first event is routed, and for that tenant alone.
+    Several rules for one endpoint act as a single rule at the position of the first. Each tenant's lookup table is
+    built when its first event is routed.
     """
 
     __slots__ = ("_tenants", "version")
@@ -76,37 +75,37 @@ class RuleSet:
 
     @property
     def rules(self) -> tuple[Rule, ...]:
-        """All of them, tenant by tenant."""
+        """All rules, grouped by tenant."""
         return tuple(chain.from_iterable(theirs.rules for theirs in self._tenants.values()))
 
     def of(self, tenant: str) -> tuple[Rule, ...]:
-        """The tenant's rules."""
         return self._tenants.get(tenant, _NOBODYS).rules
 
     def route(self, tenant: str, event_type: str) -> tuple[Rule, ...]:
-        """The rules, one for each endpoint, that want this event; empty where there is no route."""
+        """Return one matching rule per endpoint, or an empty tuple if the event has no route."""
         theirs = self._tenants.get(tenant, _NOBODYS)
         by_pattern = theirs.places
         found = [by_pattern[pattern] for pattern in matching_patterns(event_type) if pattern in by_pattern]
-        # A single list is already in order and without repetitions.
+        # A single list is already sorted and has no duplicates.
         places = found[0] if len(found) == 1 else sorted(set(chain.from_iterable(found)))
         return tuple([theirs.rules[place] for place in places])
 
     def patterns(self, tenant: str) -> Iterable[str]:
-        """Every pattern that some rule of the tenant has, once each."""
+        """Return the distinct patterns in the tenant's rules."""
         return self._tenants.get(tenant, _NOBODYS).places.keys()
 
     def changed(self, version: int, rules: Iterable[Rule], gone: Iterable[tuple[str, UUID]] = ()) -> RuleSet:
-        """The same with these rules, one for each endpoint, in the places of those that it had, or last, and without
-        the endpoints that are gone, each named with its tenant. It costs what the tenants concerned have, and of all
-        others a place each in a table that is copied (2 ms among 100,000)."""
+        """Return a copy with `rules` replaced in place or appended, and without the `removed` (tenant, endpoint) pairs.
+
+        Only the affected tenants are rebuilt. Copying the table for the others takes about 2 ms per 100,000 tenants.
+        """
         wanted: dict[str, dict[UUID, Rule | None]] = {}
         for tenant, endpoint in gone:
             wanted.setdefault(tenant, {})[endpoint] = None
         for rule in rules:
             wanted.setdefault(rule.tenant, {})[rule.endpoint_id] = rule
         made = RuleSet(version, ())
-        made._tenants = dict(self._tenants)  # of its own class, before anybody has it
+        made._tenants = dict(self._tenants)  # The new instance is not shared yet.
         for tenant, theirs in wanted.items():
             made._tenants.pop(tenant, None)
             if left := tuple(_changed(self.of(tenant), theirs)):
@@ -115,7 +114,7 @@ class RuleSet:
 
 
 class _OfTenant:
-    """One tenant's rules, with their places by pattern once they are asked for: each endpoint by its first place."""
+    """One tenant's rules, with a lazy index from each pattern to the positions of its endpoints' first rules."""
 
     __slots__ = ("_places", "rules")
 
@@ -131,7 +130,7 @@ class _OfTenant:
 
 
 def matching_patterns(event_type: str) -> Iterator[str]:
-    """Every pattern that matches this type, the most specific first."""
+    """Yield every pattern that matches the event type, most specific first."""
     yield event_type
     end = event_type.rfind(".")
     while end > 0:

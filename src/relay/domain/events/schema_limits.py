@@ -1,11 +1,10 @@
-"""What a JSON Schema may be, judged before anything compiles it, and how much work one look at it is.
+"""Check a JSON Schema against Relay's limits before it is compiled, and estimate its validation cost.
 
-Owns Relay's own limits: nothing outside of the schema is referred to, no reference runs in a circle without going into
-the data, and written out in full, with every reference replaced by what it refers to, a schema stays small. Whether
-its keywords are right is its compiler's to say. Invariant: what is let through with a bounded weight visits each part
-of the data at most that many times, so weight times bytes of data bounds its work.
+A schema must not have external references, or reference cycles that never descend into the data. It must also stay
+small when all references are expanded. The compiler checks the keywords themselves.
 
-Source: JSON Schema 2020-12, core 8.2 (references), 10.2 and 10.3 (which keywords hold schemas, and of what).
+A schema with a bounded weight visits each part of the data at most that many times, so its cost is at most the weight
+times the data size. See JSON Schema 2020-12 Core, sections 8.2, 10.2 and 10.3.
 """
 
 from __future__ import annotations
@@ -19,17 +18,17 @@ from urllib.parse import unquote
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
 
 MOST_DEPTH = 64
-"""How deeply the schema's JSON is nested, at most."""
+"""Maximum nesting depth of the schema's JSON."""
 
 MOST_STEPS = 128
-"""How many schemas may be inside each other once every reference is written out."""
+"""Maximum nesting depth of subschemas after references are expanded."""
 
 MOST_WEIGHT = 100_000
-"""How many keywords and values there may be once every reference is written out."""
+"""Maximum number of keywords and values after references are expanded."""
 
 
 class InvalidSchema(ValueError):
-    """The schema is not taken: where in it (a JSON Pointer), and why."""
+    """The schema was rejected. `pointer` is the JSON Pointer to the problem."""
 
     def __init__(self, pointer: str, detail: str) -> None:
         super().__init__(f"{pointer}: {detail}")
@@ -39,10 +38,10 @@ class InvalidSchema(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class Work:
-    """How much a schema asks for: `weight` bounds how often each part of the data is visited, if `is_bounded`.
+    """A schema's validation cost. If `is_bounded`, each part of the data is visited at most `weight` times.
 
-    It is not where the schema is recursive, since then the depth of the data decides, or speaks of what is left
-    unevaluated, since that is found out anew for each member.
+    The cost is unbounded if the schema is recursive, because it then depends on the depth of the data. It is also
+    unbounded with `unevaluated*` keywords, which are recomputed for each member.
     """
 
     weight: int
@@ -50,7 +49,7 @@ class Work:
 
 
 class _Child(NamedTuple):
-    """A schema within another. `in_place`: it is applied to the same data, not to a part; None: to none by itself."""
+    """A subschema. `in_place` is True if it applies to the same data, False for a part of it, None for a definition."""
 
     pointer: str
     schema: object
@@ -95,17 +94,17 @@ _REPEATED = re.compile(r"\{([0-9]{1,9})(?:,([0-9]{0,9}))?\}")
 
 
 def examine(schema: object) -> Work:
-    """Judge a schema, as its JSON was read. Raises `InvalidSchema`."""
+    """Check a parsed schema and return its cost, or raise `InvalidSchema`."""
     if not isinstance(schema, dict):
         if isinstance(schema, bool):
             return Work(1, is_bounded=True)
-        raise InvalidSchema("", "a schema is an object, or true or false")
+        raise InvalidSchema("", "a schema must be an object, true or false")
     _check_depth(schema)
     return _Examination(schema).judge()
 
 
 class _Examination:
-    """One schema under examination; its parts are known by their identity, for each stands in it once."""
+    """The analysis of one schema. Subschemas are keyed by `id()`, because each object occurs only once."""
 
     def __init__(self, root: dict[str, object]) -> None:
         self._root = root
@@ -124,7 +123,7 @@ class _Examination:
         return Work(weighed.weight, weighed.is_bounded)
 
     def _survey(self) -> None:
-        """Find every schema within, and the anchors."""
+        """Record the pointer of every subschema and anchor."""
         waiting: list[tuple[str, object]] = [("", self._root)]
         while waiting:
             pointer, schema = waiting.pop()
@@ -133,14 +132,14 @@ class _Examination:
             self._pointers[id(schema)] = pointer
             _check_dialect(pointer, schema)
             if pointer and "$id" in schema:
-                raise InvalidSchema(f"{pointer}/$id", "only the whole schema may have an $id")
+                raise InvalidSchema(f"{pointer}/$id", "only the root schema may have an $id")
             for keyword in ("$anchor", "$dynamicAnchor"):
                 if isinstance(name := schema.get(keyword), str):
                     self._anchors[name] = schema
             waiting += [(child.pointer, child.schema) for child in _children(pointer, schema)]
 
     def _parts(self) -> Iterator[tuple[str, dict[str, object]]]:
-        """Every schema within, the whole one first."""
+        """Yield the root schema and then every subschema."""
         yield "", self._root
         yield from self._below("", self._root)
 
@@ -151,7 +150,7 @@ class _Examination:
                 yield from self._below(child.pointer, child.schema)
 
     def _refuse_circles(self) -> None:
-        """Raises `InvalidSchema` where applying a schema to some data leads back to it with the same data."""
+        """Raise `InvalidSchema` if a schema leads back to itself while applied to the same data."""
         done: set[int] = set()
         for start, schema in self._parts():
             if id(schema) in done:
@@ -166,7 +165,7 @@ class _Examination:
                     under_way.discard(id(current))
                     done.add(id(current))
                 elif id(following.schema) in under_way:
-                    raise InvalidSchema(following.pointer, "refers to itself without going into the data, without end")
+                    raise InvalidSchema(following.pointer, "refers to itself in an infinite loop")
                 elif isinstance(following.schema, dict) and id(following.schema) not in done:
                     under_way.add(id(following.schema))
                     place = self._pointers[id(following.schema)]
@@ -176,7 +175,7 @@ class _Examination:
         return (each for each in self._applied(pointer, schema) if each.in_place)
 
     def _applied(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
-        """What a schema applies: the schemas within it, and those that it refers to."""
+        """Yield the subschemas and reference targets that a schema applies."""
         yield from (child for child in _children(pointer, schema) if child.in_place is not None)
         for keyword in _REFERENCES:
             if keyword in schema:
@@ -185,12 +184,10 @@ class _Examination:
 
     def _target(self, pointer: str, reference: object) -> object:
         if not isinstance(reference, str):
-            raise InvalidSchema(pointer, "a reference is text")
+            raise InvalidSchema(pointer, "a reference must be a string")
         base, _, fragment = reference.partition("#")
         if base not in ("", self._base):
-            raise InvalidSchema(
-                pointer, "refers to something outside of the schema, and Relay fetches nothing: put it under $defs"
-            )
+            raise InvalidSchema(pointer, "external references are not supported: move the referenced schema into $defs")
         fragment = unquote(fragment)
         target: object
         if fragment and not fragment.startswith("/"):
@@ -201,17 +198,21 @@ class _Examination:
                 target = _step(target, part.replace("~1", "/").replace("~0", "~"))
         if isinstance(target, bool) or id(target) in self._pointers:
             return target
-        raise InvalidSchema(pointer, "refers to no schema: it names an anchor, or a place like #/$defs/address")
+        raise InvalidSchema(
+            pointer, "the reference does not resolve to a schema: use an anchor or a pointer such as #/$defs/address"
+        )
 
     def _weigh(self, pointer: str, schema: object, above: int) -> _Weighed:
-        """The schema with all that it refers to written out, `above` schemas being around it."""
+        """Return the cost of a schema at the given nesting depth, with its references expanded."""
         if not isinstance(schema, dict):
             return _LEAF
         known = self._weighed.get(id(schema))
         if known is None and id(schema) in self._open:
             return _AGAIN
         if above + (known.steps if known else 0) > MOST_STEPS:
-            raise InvalidSchema(pointer, f"more than {MOST_STEPS} schemas are inside each other, with all references")
+            raise InvalidSchema(
+                pointer, f"schemas are nested more than {MOST_STEPS} levels deep after references are expanded"
+            )
         if known is not None:
             return known
         self._open.add(id(schema))
@@ -224,7 +225,9 @@ class _Examination:
             is_bounded = is_bounded and weighed.is_bounded
         self._open.discard(id(schema))
         if weight > MOST_WEIGHT:
-            raise InvalidSchema(pointer, f"with all references written out it has more than {MOST_WEIGHT:,} keywords")
+            raise InvalidSchema(
+                pointer, f"the schema has more than {MOST_WEIGHT:,} keywords after references are expanded"
+            )
         made = self._weighed[id(schema)] = _Weighed(weight, steps, is_bounded)
         return made
 
@@ -234,14 +237,14 @@ def _check_depth(schema: dict[str, object]) -> None:
     while waiting:
         value, depth = waiting.pop()
         if depth > MOST_DEPTH:
-            raise InvalidSchema("", f"its JSON is nested more than {MOST_DEPTH} levels deep")
+            raise InvalidSchema("", f"the schema's JSON is nested more than {MOST_DEPTH} levels deep")
         waiting += [(each, depth + 1) for each in _parts_of(value) if isinstance(each, dict | list)]
 
 
 def _check_dialect(pointer: str, schema: dict[str, object]) -> None:
     named = schema.get("$schema", DIALECT)
     if named not in (DIALECT, DIALECT + "#"):
-        raise InvalidSchema(f"{pointer}/$schema", f"only {DIALECT} is known; leave it out, or name that")
+        raise InvalidSchema(f"{pointer}/$schema", f"only {DIALECT} is supported; use it or omit $schema")
 
 
 def _read_base(schema: dict[str, object]) -> str:
@@ -256,7 +259,7 @@ def _parts_of(value: object) -> Iterator[object]:
 
 
 def _children(pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
-    """The schemas that stand in one, none of those further in. What has not the form of its keyword has none."""
+    """Yield the direct subschemas, skipping keywords whose values have the wrong type."""
     for keyword, value in schema.items():
         place = f"{pointer}/{keyword}"
         if keyword in _ONE:
@@ -278,7 +281,7 @@ def _step(value: object, part: str) -> object:
 
 
 def _own_weight(schema: dict[str, object]) -> int:
-    """The schema without those within it."""
+    """Return a schema's weight without its subschemas."""
     weight = 1
     for keyword, value in schema.items():
         if keyword == "patternProperties" and isinstance(value, dict):
@@ -291,7 +294,7 @@ def _own_weight(schema: dict[str, object]) -> int:
 
 
 def _pattern_weight(pattern: str) -> int:
-    """No less than the states of its automaton, classes of characters counted as one."""
+    """Return an upper bound on the states of the pattern's automaton, counting a character class as one."""
     weight = 1 + len(pattern)
     for least, most in _REPEATED.findall(pattern):
         weight *= max(int(least), int(most or 0), 1)
@@ -299,7 +302,7 @@ def _pattern_weight(pattern: str) -> int:
 
 
 def _count(value: object) -> int:
-    """How many values a JSON value consists of."""
+    """Count the values in a JSON document, including nested ones."""
     count, waiting = 0, [value]
     while waiting:
         count += 1

@@ -1,8 +1,6 @@
-"""The verification: what can be wrong with a journal and what is owed for it, and the sum of what was found.
+"""The integrity violations that `relay verify` detects, and its report.
 
-Owns the kinds of faults, the account of a walk and its verdict. How the rows are read and compared is the store's.
-Invariant: the account stays small however many faults there are: of each kind it keeps the number, and the first few
-by name.
+The report stays small however many violations there are: it keeps a count and the first few examples of each kind.
 """
 
 from __future__ import annotations
@@ -15,11 +13,11 @@ from enum import StrEnum
 from relay.domain.events.envelope import JournalPosition
 
 NAMED = 20
-"""How many faults of each kind are named."""
+"""Maximum number of examples reported for each kind of violation."""
 
 
 class FaultKind(StrEnum):
-    """What can be wrong."""
+    """A kind of integrity violation."""
 
     MISSING_POSITION = "missing_position"
     DUPLICATE_POSITION = "duplicate_position"
@@ -49,38 +47,38 @@ class FaultKind(StrEnum):
 
 
 MEANINGS: Mapping[FaultKind, str] = {
-    FaultKind.MISSING_POSITION: "a number below the partition's head that no event bears and that was not pruned",
-    FaultKind.DUPLICATE_POSITION: "a number of a partition that several events bear",
-    FaultKind.STRAY_POSITION: "a number that the partition's head has not given: not yet, below 1, or of no partition",
-    FaultKind.PRUNED_POSITION: "an event that is there although its position is recorded as pruned",
-    FaultKind.HASH_MISMATCH: "an event whose payload is not the one that was hashed when it came",
-    FaultKind.WRONG_DAY: "an event that lies in another day than its receipt id's, where nothing looks for it",
-    FaultKind.EVENT_WITHOUT_RECEIPT: "an event whose receipt is gone, and with it how many deliveries it is owed",
-    FaultKind.RECEIPT_WITHOUT_EVENT: "a receipt whose event is not in the journal, of a day that was not pruned",
-    FaultKind.RECEIPT_DIFFERS: "a receipt with another tenant, day, type or event id than its event",
+    FaultKind.MISSING_POSITION: "a position below the partition's head that has no event and was not pruned",
+    FaultKind.DUPLICATE_POSITION: "a position that is used by more than one event",
+    FaultKind.STRAY_POSITION: "an unassigned position: above the head, below 1 or in an unknown partition",
+    FaultKind.PRUNED_POSITION: "an event that still exists although its position is recorded as pruned",
+    FaultKind.HASH_MISMATCH: "an event whose payload does not match the hash recorded at ingest",
+    FaultKind.WRONG_DAY: "an event stored under a different day than its receipt ID, so lookups miss it",
+    FaultKind.EVENT_WITHOUT_RECEIPT: "an event without a receipt, so its expected number of deliveries is unknown",
+    FaultKind.RECEIPT_WITHOUT_EVENT: "a receipt whose event is missing from the journal although its day was not pruned",
+    FaultKind.RECEIPT_DIFFERS: "a receipt whose tenant, day, type or event ID differs from its event's",
     FaultKind.MISSING_DELIVERIES: "an event with fewer deliveries than its receipt expects",
     FaultKind.SURPLUS_DELIVERIES: "an event with more deliveries than its receipt expects",
-    FaultKind.COUNTERS_DIFFER: "a receipt that counts other acks or discards than its deliveries have",
-    FaultKind.CLOSED_BUT_OWED: "a closed receipt of which something is still owed or dead",
-    FaultKind.OPEN_BUT_SETTLED: "an open receipt of which every delivery is acknowledged or given up",
-    FaultKind.WRONG_OUTCOME: "a closed receipt with another outcome than its deliveries make",
-    FaultKind.UNEXPLAINED_NO_ROUTE: "an event owed to nobody that is no dead letter, or one that is and is owed",
-    FaultKind.DELIVERY_WITHOUT_RECEIPT: "a delivery that belongs to no receipt and no event",
-    FaultKind.MISPLACED_DELIVERY: "a delivery whose id is not among its receipt's, which does not find it",
-    FaultKind.DELIVERY_DIFFERS: "a delivery with another tenant or day than its event",
-    FaultKind.DELIVERY_WITHOUT_ENDPOINT: "a delivery to an endpoint that never was, or is another tenant's",
-    FaultKind.IMPOSSIBLE_STATE: "a delivery in a state that nothing leads to, and perhaps nothing leads out of",
-    FaultKind.VOID_MISMATCH: "a void delivery of an event that is not void, or the other way round",
-    FaultKind.LEFTOVER_RECEIPT: "a receipt of a day that was pruned more than a day ago, or of which something is owed",
-    FaultKind.LEFTOVER_DELIVERY: "a delivery of a day that was pruned more than a day ago, or that is owed",
-    FaultKind.KEY_WITHOUT_EVENT: "an idempotency key, not yet over, whose event is not there or is another source's",
+    FaultKind.COUNTERS_DIFFER: "a receipt whose acknowledged or discarded count does not match its deliveries",
+    FaultKind.CLOSED_BUT_OWED: "a closed receipt that still has pending or dead-lettered deliveries",
+    FaultKind.OPEN_BUT_SETTLED: "an open receipt whose deliveries are all acknowledged or discarded",
+    FaultKind.WRONG_OUTCOME: "a closed receipt whose outcome does not match its deliveries",
+    FaultKind.UNEXPLAINED_NO_ROUTE: "an unrouted event without a no_route dead letter, or a routed event with one",
+    FaultKind.DELIVERY_WITHOUT_RECEIPT: "a delivery that has no receipt and no event",
+    FaultKind.MISPLACED_DELIVERY: "a delivery whose ID is outside its receipt's ID range, so lookups miss it",
+    FaultKind.DELIVERY_DIFFERS: "a delivery whose tenant or day differs from its event's",
+    FaultKind.DELIVERY_WITHOUT_ENDPOINT: "a delivery to an endpoint that never existed or belongs to another tenant",
+    FaultKind.IMPOSSIBLE_STATE: "a delivery in a state that no transition produces, where it may be stuck",
+    FaultKind.VOID_MISMATCH: "a void delivery of an event that is not void, or the reverse",
+    FaultKind.LEFTOVER_RECEIPT: "a receipt from a pruned day that is still pending or remains a day after pruning",
+    FaultKind.LEFTOVER_DELIVERY: "a delivery from a pruned day that is pending or remains a day after pruning",
+    FaultKind.KEY_WITHOUT_EVENT: "an unexpired idempotency key whose event is missing or belongs to another source",
 }
-"""Each kind in words, for the page and for people."""
+"""Descriptions for the documentation and the CLI."""
 
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """One fault: where it is, how many things it is about, how many deliveries it leaves unaccounted for."""
+    """One violation: its location, the number of items affected and the deliveries left unaccounted for."""
 
     kind: FaultKind
     place: str
@@ -90,10 +88,10 @@ class Fault:
 
 @dataclass(frozen=True, slots=True)
 class Tally:
-    """What was counted. Void events and theirs are in `void` alone.
+    """Totals from a verification. Void events and their deliveries count only toward `void`.
 
-    `matched` is how many deliveries the receipts expect; `dead` includes those that were given up (`discarded`).
-    `no_route` events are owed to nobody.
+    `matched` is the number of deliveries that the receipts expect. `dead` includes `discarded`. `no_route` counts
+    events that matched no endpoint.
     """
 
     events: int = 0
@@ -106,7 +104,6 @@ class Tally:
     no_route: int = 0
 
     def __add__(self, other: Tally) -> Tally:
-        """The sum of two."""
         return Tally(
             self.events + other.events,
             self.void + other.void,
@@ -120,16 +117,16 @@ class Tally:
 
     @property
     def is_even(self) -> bool:
-        """Whether accepted × matched = delivered + waiting + dead."""
+        """Whether every expected delivery is delivered, waiting or dead."""
         return self.matched == self.delivered + self.waiting + self.dead
 
 
 @dataclass(frozen=True, slots=True)
 class PartitionAccount:
-    """The positions of one partition.
+    """A summary of the positions in one partition.
 
-    `first` and `last` are those of the events that are there, None if there are none. `gaps` counts the stretches that
-    are missing without having been pruned, `missing` and `pruned` their positions.
+    `first` and `last` are None if it has no events. `gaps` counts the ranges that are missing without having been
+    pruned. `missing` and `pruned` count positions.
     """
 
     partition: int
@@ -142,7 +139,7 @@ class PartitionAccount:
 
 @dataclass(frozen=True, slots=True)
 class FaultsFound:
-    """The faults of one kind: how many there are, and where the first few."""
+    """The number of violations of one kind, and the locations of the first few."""
 
     kind: FaultKind
     count: int
@@ -151,7 +148,7 @@ class FaultsFound:
 
 @dataclass(frozen=True, slots=True)
 class Verification:
-    """What a walk over the whole journal found."""
+    """The result of verifying the whole journal."""
 
     tally: Tally
     partitions: tuple[PartitionAccount, ...]
@@ -160,22 +157,22 @@ class Verification:
 
     @property
     def ok(self) -> bool:
-        """Whether everything is there, whole and accounted for."""
+        """Whether the journal is intact and every delivery is accounted for."""
         return not self.faults and not self.unaccounted and self.tally.is_even
 
     @property
     def gapless(self) -> bool:
-        """Whether no position is missing but those that were pruned."""
+        """Whether every missing position is explained by pruning."""
         return not self.count(FaultKind.MISSING_POSITION)
 
     def count(self, kind: FaultKind) -> int:
-        """How many faults of a kind there are."""
+        """Return the number of violations of one kind."""
         return sum(found.count for found in self.faults if found.kind is kind)
 
 
 @dataclass(slots=True)
 class Account:
-    """A walk's account while it is kept."""
+    """Accumulates results while a verification runs."""
 
     tally: Tally = field(default_factory=Tally)
     unaccounted: int = 0
@@ -183,7 +180,6 @@ class Account:
     _places: dict[FaultKind, list[str]] = field(default_factory=dict)
 
     def add(self, faults: Iterable[Fault]) -> None:
-        """Take faults in."""
         for fault in faults:
             self._counts[fault.kind] += fault.count
             self.unaccounted += fault.deliveries
@@ -192,7 +188,7 @@ class Account:
                 places.append(fault.place)
 
     def closed(self, partitions: Sequence[PartitionAccount]) -> Verification:
-        """The account of the walk that is over."""
+        """Return the final report."""
         faults = (
             FaultsFound(kind, self._counts[kind], tuple(self._places[kind]))
             for kind in FaultKind
@@ -202,13 +198,13 @@ class Account:
 
 
 def stretch(partition: int, first: int, last: int) -> str:
-    """One or several positions in a row, as they are shown: `p06:17` or `p06:17-p06:19`."""
+    """Format a range of positions, as in `p06:17` or `p06:17-p06:19`."""
     if first == last:
         return str(JournalPosition(partition, first))
     return f"{JournalPosition(partition, first)}-{JournalPosition(partition, last)}"
 
 
 def reference() -> str:
-    """The kinds of faults as a Markdown table, for `docs/verify.md`."""
+    """Return the kinds of violations as a Markdown table for the documentation."""
     rows = [f"| `{kind}` | {MEANINGS[kind]} |" for kind in FaultKind]
-    return "\n".join(["| fault | what it is |", "|---|---|", *rows]) + "\n"
+    return "\n".join(["| violation | description |", "|---|---|", *rows]) + "\n"

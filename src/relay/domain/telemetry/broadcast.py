@@ -1,7 +1,4 @@
-"""Telling several listeners of what happens.
-
-Owns the fan-out and its order. Invariant: each listener is told of everything, in the order in which it happened.
-"""
+"""Fan out telemetry events to several listeners."""
 
 from __future__ import annotations
 
@@ -12,11 +9,10 @@ from relay.domain.telemetry.events import Happening, Listener
 
 @dataclass(frozen=True, slots=True)
 class Broadcast:
-    """A listener that tells several others, in order."""
+    """A listener that forwards every event to each of its listeners, in order."""
 
     listeners: tuple[Listener, ...]
 
     def __call__(self, happening: Happening) -> None:
-        """Tell each listener."""
         for listener in self.listeners:
             listener(happening)

@@ -1,9 +1,11 @@
-"""What happens in Relay, as values: the one vocabulary behind logs, metrics, the console and the tests.
+"""The telemetry events from which logs, metrics and traces are derived.
 
-Owns the closed union `Happening`. Loops emit, listeners make numbers and lines of it; nothing is formatted here.
-What happens per delivery is told per batch: one `AttemptsRecorded` for everything that one transaction wrote.
-Invariant: whatever becomes a label is a member of a closed enum or a consumer's name; ids and addresses are for lines
-only, and no happening holds a credential.
+Code emits these values, and listeners format them. Per-delivery events are batched: one `AttemptsRecorded` covers a
+whole transaction.
+
+Class and field names are public, because they become log event names and log fields. The first sentence of each
+docstring appears in the log reference. Metric labels come only from enums and endpoint names, and no event contains a
+credential.
 """
 
 from __future__ import annotations
@@ -33,7 +35,7 @@ from relay.domain.telemetry.maintenance import (
 
 
 class RejectReason(StrEnum):
-    """Why the gateway refused a request."""
+    """The client error for which the gateway rejected a request."""
 
     CREDENTIAL = "credential"
     SIGNATURE = "signature"
@@ -47,7 +49,7 @@ class RejectReason(StrEnum):
 
 
 class Loop(StrEnum):
-    """The loops that a supervisor keeps running."""
+    """The supervised background loops."""
 
     CLAIMER = "claimer"
     WAKEUPS = "wakeups"
@@ -65,32 +67,32 @@ class Loop(StrEnum):
 
 
 class Process(StrEnum):
-    """What a process does."""
+    """The role of a process."""
 
     GATEWAY = "gateway"
     DISPATCHER = "dispatcher"
 
 
-# The gateway.
+# Gateway events.
 
 
 @dataclass(frozen=True, slots=True)
 class RequestRefused:
-    """A request was refused before anything was stored."""
+    """A request was rejected before anything was stored."""
 
     reason: RejectReason
 
 
 @dataclass(frozen=True, slots=True)
 class RequestFailed:
-    """A request, or one event of a batch, was turned away for a fault that is not its sender's."""
+    """A request, or one event in a batch, failed because of a server-side error."""
 
     reason: FailureReason
 
 
 @dataclass(frozen=True, slots=True)
 class RequestServed:
-    """An ingest request was answered, whatever the answer, `seconds` after it arrived. `trace` is for spans alone."""
+    """An ingest request finished after `seconds`, with any status. `trace` is used only for spans."""
 
     seconds: float
     trace: ServedTrace | None = None
@@ -98,7 +100,7 @@ class RequestServed:
 
 @dataclass(frozen=True, slots=True)
 class EventsAccepted:
-    """So many new events of one request are durable and owed as so many deliveries; `unrouted` matched no rule."""
+    """The new events of one request were stored durably. `unrouted` of them matched no rule."""
 
     count: int
     deliveries: int
@@ -107,12 +109,12 @@ class EventsAccepted:
 
 @dataclass(frozen=True, slots=True)
 class IdempotentReplay:
-    """A request repeated an earlier one and got that one's answer."""
+    """A duplicate request received the original request's response."""
 
 
 @dataclass(frozen=True, slots=True)
 class AppendCommitted:
-    """One append is on the quorum. `seconds`, one for each event: from its acceptance to that proof."""
+    """The quorum confirmed a journal append. `seconds` holds each event's time from acceptance to confirmation."""
 
     events: int
     deliveries: int
@@ -121,44 +123,44 @@ class AppendCommitted:
 
 @dataclass(frozen=True, slots=True)
 class QuorumFailed:
-    """An append of so many events was not proved in time, or was refused because an earlier one still is not."""
+    """An append was not confirmed in time, or was rejected because an earlier one is still unconfirmed."""
 
     events: int
 
 
 @dataclass(frozen=True, slots=True)
 class JournalCouldNotWrite:
-    """An append was refused by a database that answers and cannot write: its disk is full, or it is a standby."""
+    """The database rejected an append because its disk is full or it is a standby."""
 
 
 @dataclass(frozen=True, slots=True)
 class QuorumLost:
-    """From now on nothing is accepted, because the quorum does not confirm the journal; `why` in words."""
+    """The quorum stopped confirming the journal, so no events are accepted."""
 
     why: str
 
 
 @dataclass(frozen=True, slots=True)
 class QuorumRegained:
-    """The quorum confirms the journal again, after so many seconds."""
+    """The quorum is confirming the journal again after an outage of `seconds`."""
 
     seconds: float
 
 
 @dataclass(frozen=True, slots=True)
 class DurabilityKnown:
-    """How many of how many copies a 202 waits for from now on."""
+    """A 202 now waits for `confirmed` copies out of the number in `of`."""
 
     confirmed: int
     of: int
 
 
-# The dispatcher's hot path.
+# Dispatcher events.
 
 
 @dataclass(frozen=True, slots=True)
 class DeliveriesClaimed:
-    """A claim took so many deliveries from so many lanes, in `seconds`."""
+    """A dispatcher claimed `count` deliveries from `lanes` endpoint queues in `seconds`."""
 
     count: int
     lanes: int
@@ -167,7 +169,7 @@ class DeliveriesClaimed:
 
 @dataclass(frozen=True, slots=True)
 class AttemptsRecorded:
-    """One transaction recorded these attempts, in `seconds`. `counts` has every outcome class, zero included."""
+    """One transaction recorded these attempts in `seconds`. `counts` includes outcome classes with a count of zero."""
 
     attempts: tuple[AttemptFact, ...]
     counts: dict[OutcomeClass, int]
@@ -176,14 +178,14 @@ class AttemptsRecorded:
 
 @dataclass(frozen=True, slots=True)
 class RetriesScheduled:
-    """So many deliveries will be tried again."""
+    """Retries were scheduled for `count` deliveries."""
 
     count: int
 
 
 @dataclass(frozen=True, slots=True)
 class LaneFoundClosed:
-    """A gate keeps what is due in a lane waiting; told once for each time that it closed."""
+    """A limit is deferring an endpoint's due deliveries. It is emitted once each time the endpoint becomes blocked."""
 
     consumer: str
     reason: DeferralReason
@@ -191,14 +193,14 @@ class LaneFoundClosed:
 
 @dataclass(frozen=True, slots=True)
 class DeferralsRecorded:
-    """So many waits behind a gate have ended and are on record, as attempts of the class `deferred`."""
+    """Finished deferrals were recorded as attempts of the class `deferred`."""
 
     count: int
 
 
 @dataclass(frozen=True, slots=True)
 class DeliveriesHandedBack:
-    """So many claimed deliveries went back to their lanes unsent, their attempts unspent."""
+    """Claimed deliveries were returned to their queues unsent, without using an attempt."""
 
     count: int
     reason: HandBackReason
@@ -207,8 +209,7 @@ class DeliveriesHandedBack:
 
 @dataclass(frozen=True, slots=True)
 class SendsFailedHere:
-    """So many deliveries could not be sent since this was last told, for trouble of this machine; the latest was for
-    `consumer`, and `detail` says what it came to."""
+    """Local errors prevented `count` sends since the last report. `consumer` and `detail` describe the latest one."""
 
     count: int
     consumer: str
@@ -218,8 +219,7 @@ class SendsFailedHere:
 
 @dataclass(frozen=True, slots=True)
 class DeliveryMetBug:
-    """A bug kept one delivery from being sent, or its outcome from being judged or recorded; it goes back to its lane,
-    at once or when its lease has run out."""
+    """An unexpected exception interrupted a delivery. It returns to its queue immediately or when its lease expires."""
 
     delivery_id: UUID
     consumer: str
@@ -228,28 +228,28 @@ class DeliveryMetBug:
 
 @dataclass(frozen=True, slots=True)
 class PermitsAwaited:
-    """The claimer waited `seconds` for room in the process's limit of sends."""
+    """The claimer waited `seconds` for a free concurrency slot in its process."""
 
     seconds: float
 
 
 @dataclass(frozen=True, slots=True)
 class InFlightChanged:
-    """So many sends are under way in this process."""
+    """The number of in-flight requests in this process changed."""
 
     count: int
 
 
 @dataclass(frozen=True, slots=True)
 class ClockCompared:
-    """This machine's clock is so many seconds ahead of the database's (behind: negative), or agrees with it (0)."""
+    """The local clock was compared with the database's. `ahead_seconds` is negative if it is behind."""
 
     ahead_seconds: float
 
 
 @dataclass(frozen=True, slots=True)
 class LeasesLost:
-    """So many outcomes came after their lease had gone to somebody else: recorded as attempts, without effect."""
+    """Outcomes arrived after their leases were lost, so they were recorded but had no effect."""
 
     count: int
     delivery_ids: tuple[UUID, ...] = ()
@@ -257,15 +257,17 @@ class LeasesLost:
 
 @dataclass(frozen=True, slots=True)
 class LeasesReaped:
-    """So many deliveries were taken from holders whose lease had run out."""
+    """The reaper requeued deliveries whose leases had expired."""
 
     count: int
 
 
 @dataclass(frozen=True, slots=True)
 class DeadLettered:
-    """So many deliveries wait for a person. `consumer` is empty where no rule matched; `delivery_ids` are named
-    where no attempt's line names them."""
+    """Deliveries were moved to the dead-letter queue.
+
+    `consumer` is empty if no rule matched. `delivery_ids` is set only if no attempt's log entry has the IDs.
+    """
 
     consumer: str
     reason: DeadReason
@@ -275,7 +277,7 @@ class DeadLettered:
 
 @dataclass(frozen=True, slots=True)
 class ReceiptsClosed:
-    """So many receipts closed."""
+    """Receipts were closed with the given outcome."""
 
     outcome: ReceiptOutcome
     count: int
@@ -283,24 +285,27 @@ class ReceiptsClosed:
 
 @dataclass(frozen=True, slots=True)
 class DeliveriesAcked:
-    """Deliveries were acked by calls of their own."""
+    """Deliveries were acknowledged explicitly."""
 
     acks: Sequence[AckFact]
 
 
 @dataclass(frozen=True, slots=True)
 class ReceiptsRedriven:
-    """So many receipts were sent again, on demand or by the reconciler."""
+    """Receipts were re-driven, on request or by the reconciler."""
 
     count: int
 
 
-# Lanes.
+# Endpoint and broker events.
 
 
 @dataclass(frozen=True, slots=True)
 class BreakerMoved:
-    """A lane's breaker changed its state; `trips` openings since it was last closed, the latest for `seconds`."""
+    """An endpoint's circuit breaker changed state.
+
+    `trips` counts how often it opened since it was last closed, and `seconds` is the latest cooldown.
+    """
 
     consumer: str
     state: BreakerState
@@ -310,7 +315,7 @@ class BreakerMoved:
 
 @dataclass(frozen=True, slots=True)
 class LaneHeld:
-    """An endpoint asked to be left alone for `seconds`, with a 429."""
+    """An endpoint returned 429 and is on hold for `seconds`."""
 
     consumer: str
     seconds: float
@@ -318,7 +323,7 @@ class LaneHeld:
 
 @dataclass(frozen=True, slots=True)
 class EndpointDisabled:
-    """An endpoint answered that it is gone, as `reason` says; its deliveries are held until a person resumes it."""
+    """An endpoint reported that it is gone, so its deliveries are on hold until you resume it."""
 
     consumer: str
     reason: str
@@ -326,7 +331,7 @@ class EndpointDisabled:
 
 @dataclass(frozen=True, slots=True)
 class BrokerModeChanged:
-    """Deliveries are announced through the broker (`active`), or the dispatcher polls instead, and why."""
+    """The dispatcher switched between using the broker (`active`) and polling."""
 
     active: bool
     reason: str
@@ -334,31 +339,29 @@ class BrokerModeChanged:
 
 @dataclass(frozen=True, slots=True)
 class BrokerEmptied:
-    """The broker had lost what it held, by a restart, a flush, an eviction or a failover, and was set up anew. What it
-    held is announced again."""
+    """The broker lost its data in a restart, flush, eviction or failover. The deliveries are announced again."""
 
 
 @dataclass(frozen=True, slots=True)
 class BrokerEntriesDropped:
-    """So many entries of the broker's stream were removed unread: Relay did not write them, or they were torn."""
+    """Foreign or corrupt entries were removed from the broker's stream."""
 
     count: int
 
 
-# Loops and processes.
+# Loop and process events.
 
 
 @dataclass(frozen=True, slots=True)
 class LoopStarted:
-    """A loop runs."""
+    """A background loop started."""
 
     loop: Loop
 
 
 @dataclass(frozen=True, slots=True)
 class LoopSucceeded:
-    """A loop finished a round, having dealt with so many rows. Not `whole` where a part of its work is still held up:
-    the loop is alive, but what was told of that is not over."""
+    """A loop finished an iteration that processed `handled` rows. `whole` is false if some work is still blocked."""
 
     loop: Loop
     handled: int = 0
@@ -367,8 +370,10 @@ class LoopSucceeded:
 
 @dataclass(frozen=True, slots=True)
 class LoopHeldUp:
-    """A loop cannot go on for a fault of the world, such as a database that is away, and tries again in
-    `restart_seconds`. Told at each try; `reason` is for lines, never a label."""
+    """An infrastructure error, such as a database outage, blocked a loop, which retries in `restart_seconds`.
+
+    It is emitted on every try. `reason` must not be used as a metric label.
+    """
 
     loop: Loop
     reason: str
@@ -377,7 +382,7 @@ class LoopHeldUp:
 
 @dataclass(frozen=True, slots=True)
 class LoopCrashed:
-    """A loop ended by a bug and starts again in `restart_seconds`. The error's text is for lines, never a label."""
+    """A loop crashed with an unexpected exception and restarts in `restart_seconds`."""
 
     loop: Loop
     error: BaseException
@@ -386,28 +391,28 @@ class LoopCrashed:
 
 @dataclass(frozen=True, slots=True)
 class LoopStopped:
-    """A loop came to its end because its process stops."""
+    """A loop stopped because its process is shutting down."""
 
     loop: Loop
 
 
 @dataclass(frozen=True, slots=True)
 class LogLinesDropped:
-    """So many log lines were not written, since whoever reads the log takes none, or its disk is full."""
+    """Log lines were dropped because the reader is too slow or the disk is full."""
 
     count: int
 
 
 @dataclass(frozen=True, slots=True)
 class SpansDropped:
-    """So many spans were dropped, since the collector took none, or not so many."""
+    """Spans were dropped because the collector is unavailable or too slow."""
 
     count: int
 
 
 @dataclass(frozen=True, slots=True)
 class ProcessStarted:
-    """A process is ready to work; `address` is what it listens on."""
+    """A process is ready and listening on `address`."""
 
     process: Process
     address: str
@@ -415,14 +420,14 @@ class ProcessStarted:
 
 @dataclass(frozen=True, slots=True)
 class ProcessDraining:
-    """A process takes nothing new and finishes what it has."""
+    """A process stopped accepting new work and is finishing the work in progress."""
 
     process: Process
 
 
 @dataclass(frozen=True, slots=True)
 class ProcessStopped:
-    """A process has nothing left to do; `abandoned` counts what it did not finish in time."""
+    """A process shut down. `abandoned` counts the work that it did not finish in time."""
 
     process: Process
     abandoned: int = 0
@@ -481,26 +486,25 @@ Happening = (
 )
 
 KINDS: tuple[type[Happening], ...] = get_args(Happening)
-"""Every kind of happening, for listeners that keep a table of them and tests that it is complete."""
+"""Every event class, so that tests can check that each listener handles them all."""
 
 Listener = Callable[[Happening], None]
-"""Is told what happens, at once and in order. It must neither wait nor raise: it runs inside whoever emits."""
+"""Receives events synchronously and in order. It runs in the emitter's task, so it must not block or raise."""
 
 
 _OUTCOME_CLASS = attrgetter("outcome_class")
 
 
 def attempts_recorded(attempts: Iterable[AttemptFact], seconds: float) -> AttemptsRecorded:
-    """Tell of a batch of attempts, counted by class."""
+    """Build the event for a batch of attempts, with counts by outcome class."""
     told = tuple(attempts)
     classes = list(map(_OUTCOME_CLASS, told))
     return AttemptsRecorded(told, {each: classes.count(each) for each in OutcomeClass}, seconds)
 
 
 NAMES = {kind: re.sub(r"(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower() for kind in KINDS}
-"""The name of each kind in log lines: `leases_reaped` for `LeasesReaped`."""
+"""The log event name of each class, such as `leases_reaped` for `LeasesReaped`."""
 
 
 def name_of(happening: Happening) -> str:
-    """The name of its kind in log lines."""
     return NAMES[type(happening)]

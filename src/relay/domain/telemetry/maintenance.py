@@ -1,8 +1,4 @@
-"""What the housekeeping tells: how the queue stands, what went because it is no longer kept, and what was
-announced and was never kept here.
-
-Owns these happenings, which are part of the union in `telemetry`, the tables that have days, and how long a loop rests.
-"""
+"""Telemetry events from maintenance loops, and the pacing of those loops."""
 
 from __future__ import annotations
 
@@ -12,38 +8,38 @@ from enum import StrEnum
 
 
 class DayTable(StrEnum):
-    """The tables that are partitioned by the UTC day."""
+    """The tables that are partitioned by UTC day."""
 
     JOURNAL = "journal"
     ATTEMPTS = "delivery_attempts"
 
 
-# What is measured by whoever holds the reporting lock.
+# Queue measurements, taken by the process that holds the reporting lock.
 
 
 REST_FOR_EACH = 19.0
-"""What looks for something every few seconds steps over what an old snapshot keeps from being cleaned away, and gets a
-twentieth of the time at the most."""
+"""Limits a polling loop to a twentieth of the time. Polls slow down when an old snapshot keeps dead rows from being
+vacuumed.
+"""
 
 
 def rest_seconds(took: float, *, every: float, longest: float, before: float = math.inf) -> float:
-    """How long a loop rests after a look that `took` so many seconds: `every` as long as looks are cheap, never more
-    than `longest`.
+    """Return the seconds to wait after a poll: `interval` while polls are fast, and at most `maximum`.
 
-    Where it is told what the look `before` took, the shorter counts. What makes looks dear lasts; a single long one met
-    a process or a database that stood still, after which there is more to find and not less.
+    The shorter of the last two durations is used. Real slowness persists, whereas a single slow poll usually means that
+    the process or database stalled, which leaves more work to do.
     """
     return min(max(every, REST_FOR_EACH * min(took, before)), longest)
 
 
 @dataclass(frozen=True, slots=True)
 class QueueMeasured:
-    """The queue at one moment.
+    """The queue's depth and age were measured.
 
-    `oldest_pending_age` and `oldest_open_receipt_age` are seconds; the former is NaN where nothing is pending.
-    `leases_expired` counts what is in flight with a lease that has run out, which a reaper is to take back.
-    `dead_by_consumer` and `open_breakers` name every consumer that has any. `unaccounted` is the last verification's
-    finding, None if there was none yet. `days_ahead` are the days to come that have a partition, by table.
+    The ages are in seconds, and `oldest_pending_age` is NaN if nothing is pending. `leases_expired` counts in-flight
+    deliveries that are waiting for the reaper. `dead_by_consumer` and `open_breakers` list only the affected endpoints.
+    `unaccounted` comes from the last verification, and is None before the first. `days_ahead` is the number of future
+    daily partitions per table.
     """
 
     pending: int
@@ -62,15 +58,15 @@ class QueueMeasured:
 
 @dataclass(frozen=True, slots=True)
 class ReportingEnded:
-    """Another process measures the queue from now on; what this one last measured no longer counts."""
+    """Another process took over measuring the queue, so this one's measurements no longer apply."""
 
 
-# What is no longer kept.
+# Retention events.
 
 
 @dataclass(frozen=True, slots=True)
 class DaysDropped:
-    """So many days of a table went as a whole, for their age."""
+    """Retention dropped `count` daily partitions of a table."""
 
     table: DayTable
     count: int
@@ -78,19 +74,21 @@ class DaysDropped:
 
 @dataclass(frozen=True, slots=True)
 class EventsPruned:
-    """So many events of an old day went, with what belongs to them; `kept` stay, as they are owed, dead or young."""
+    """Retention deleted `count` events of one day and kept `kept` that are pending, dead-lettered or too recent."""
 
     day: str
     count: int
     kept: int
 
 
-# What was never kept here.
+# Broker events.
 
 
 @dataclass(frozen=True, slots=True)
 class BrokerStrangersFound:
-    """The broker named so many deliveries that this database does not have: another installation uses the same stream,
-    or did. Each then takes words that are for the other, which is late."""
+    """The broker announced deliveries that are not in this database.
+
+    Another installation uses or used the same stream. Each then consumes the other's messages, which delays deliveries.
+    """
 
     count: int

@@ -1,11 +1,10 @@
-"""The three signals to watch: their marks, their verdicts, and what is normal.
+"""Thresholds and baselines for the three health signals: commit latency, open receipt age and dead letters.
 
-Owns the marks of the brief, the histogram that commit times are kept in, and the normal range. Invariant: a percentile
-of times between `SHORTEST_SECONDS` and `LONGEST_SECONDS` is off by less than `WIDTH - 1` of itself.
+Commit latency is kept in a logarithmic histogram. Between `MIN_SECONDS` and `MAX_SECONDS`, a percentile's relative
+error is less than `BUCKET_RATIO - 1`.
 
-What is normal: of a day, the range in which nine tenths of its stretches lay (`DAYS_RANGE`); of the last thirty days,
-from the middle one of their lows to the middle one of their highs. So neither one bad day nor ten move it. A signal is
-held against stretches as long as the one that it is of: five minutes, and a quarter of an hour for dead letters.
+A day's range runs from the 5th to the 95th percentile of its intervals, which last 5 minutes (15 for dead letters). The
+normal range runs from the median daily low to the median daily high over 30 days, so a few bad days do not shift it.
 """
 
 from __future__ import annotations
@@ -21,33 +20,32 @@ from statistics import median
 from relay.domain.delivery.lifecycle import DeadReason
 
 DAYS = 30
-"""So many days before today say what is normal."""
+"""Number of days before today from which the normal range is computed."""
 
 FEWEST_DAYS = 3
-"""Fewer say nothing."""
 
 DAYS_RANGE = (0.05, 0.95)
-"""Between these shares of its stretches lies what a day holds for normal."""
+"""The quantiles that give a day's low and high."""
 
 SHORTEST_SECONDS, LONGEST_SECONDS = 1e-4, 10.0
 _BUCKETS_IN_TEN = 24
 WIDTH = math.pow(10, 1 / _BUCKETS_IN_TEN)
-"""Each bucket ends at so many times its beginning: a tenth more."""
+"""The ratio of each bucket's upper bound to its lower bound, about 1.1."""
 
 BOUNDS: tuple[float, ...] = tuple(SHORTEST_SECONDS * math.pow(WIDTH, place) for place in range(5 * _BUCKETS_IN_TEN + 1))
-"""The upper ends of the buckets, in seconds; behind them is one more, for what took longer."""
+"""The buckets' upper bounds in seconds. One more bucket holds longer times."""
 
 BUCKETS = len(BOUNDS) + 1
 
 
 class SignalVerdict(StrEnum):
-    """What a signal says now."""
+    """The current severity of a signal."""
 
     NORMAL = "normal"
     WARN = "warn"
     PAGE = "page"
     UNKNOWN = "unknown"
-    """There is nothing to say it of: no event was taken in the last minutes."""
+    """There is no data, because no events were accepted in the last few minutes."""
 
 
 _SEVERITY = (SignalVerdict.UNKNOWN, SignalVerdict.NORMAL, SignalVerdict.WARN, SignalVerdict.PAGE)
@@ -55,13 +53,13 @@ _SEVERITY = (SignalVerdict.UNKNOWN, SignalVerdict.NORMAL, SignalVerdict.WARN, Si
 
 @dataclass(frozen=True, slots=True)
 class Marks:
-    """From where on a signal warns, and from where on it pages somebody."""
+    """The values at which a signal becomes a warning and at which it becomes critical."""
 
     warn: float
     page: float
 
     def verdict(self, value: float | None) -> SignalVerdict:
-        """What a value says."""
+        """Return the severity of a value."""
         if value is None:
             return SignalVerdict.UNKNOWN
         if value >= self.page:
@@ -72,12 +70,12 @@ class Marks:
 COMMIT_SECONDS = Marks(0.030, 0.050)
 OPEN_SECONDS = Marks(300.0, 900.0)
 DEAD_LETTERS = Marks(5, 20)
-"""Of one consumer, in a quarter of an hour."""
+"""Per endpoint, in 15 minutes."""
 
 
 @dataclass(frozen=True, slots=True)
 class NormalRange:
-    """What was normal in the last thirty days, so many of which are known."""
+    """A signal's normal range, computed from `days` of the last 30 days."""
 
     low: float
     high: float
@@ -85,8 +83,11 @@ class NormalRange:
 
 
 def verdict_of_dead_letters(letters: int, reasons: Iterable[DeadReason]) -> SignalVerdict:
-    """What one consumer's inflow says. Any event that matched no rule pages, any address that was refused warns: the
-    one is lost until a rule is made, and the other was not to be sent to."""
+    """Return the severity of an endpoint's new dead letters.
+
+    Any unrouted event is critical, because it stays undelivered until a rule is added. Any blocked address is at least
+    a warning.
+    """
     among = set(reasons)
     if DeadReason.NO_ROUTE in among:
         return SignalVerdict.PAGE
@@ -95,29 +96,27 @@ def verdict_of_dead_letters(letters: int, reasons: Iterable[DeadReason]) -> Sign
 
 
 def worst(verdicts: Iterable[SignalVerdict]) -> SignalVerdict:
-    """The worst of them; normal where there are none."""
+    """Return the highest severity, or `normal` if there are none."""
     return max(verdicts, key=_SEVERITY.index, default=SignalVerdict.NORMAL)
 
 
 def normal_range(days: Sequence[tuple[float, float]]) -> NormalRange | None:
-    """What is normal, by the lows and highs of the days that are known; None where those are too few."""
+    """Return the normal range from daily (low, high) pairs, or None if there are too few days."""
     if len(days) < FEWEST_DAYS:
         return None
     return NormalRange(median(low for low, _ in days), median(high for _, high in days), len(days))
 
 
 def share_of(values: Sequence[float], share: float) -> float:
-    """The smallest of the values that so large a share of them are not above. There must be one."""
+    """Return the nearest-rank quantile of a non-empty sequence."""
     return sorted(values)[max(math.ceil(share * len(values)), 1) - 1]
 
 
 def bucket_of(seconds: float) -> int:
-    """The bucket of a time."""
     return bisect_left(BOUNDS, seconds)
 
 
 def add_up(histograms: Iterable[Sequence[int]]) -> list[int]:
-    """Histograms in one."""
     total = [0] * BUCKETS
     for counts in histograms:
         total = [one + other for one, other in zip(total, counts, strict=True)]
@@ -125,10 +124,7 @@ def add_up(histograms: Iterable[Sequence[int]]) -> list[int]:
 
 
 def percentile(counts: Sequence[int], share: float) -> float | None:
-    """The time, in seconds, that so large a share of what was counted took at most; None where nothing was.
-
-    Within its bucket it is taken to lie as far up as its place among the bucket's times is.
-    """
+    """Estimate a percentile in seconds by interpolating within its bucket. Return None for an empty histogram."""
     upto = [*accumulate(counts)]
     wanted = share * upto[-1]
     if not upto[-1]:
