@@ -1,7 +1,7 @@
-"""The `init` step of docker-compose.yml: a migrated database, the key of its secrets, and a first credential.
+"""The `init` step of docker-compose.yml: generate an encryption key, run migrations and create the first API key.
 
-It may run any number of times: what is there already stays as it is. The two keys lie in a volume, each in a file that
-only Relay's user can read, and are printed nowhere.
+It is safe to run repeatedly. Both keys are stored in a volume, in files that only Relay's user can read, and are never
+printed.
 """
 
 import json
@@ -14,25 +14,25 @@ RELAY = "relay"
 
 
 def main() -> None:
-    """Prepare everything. Raises `CalledProcessError` where a command of Relay's fails; it has said why."""
+    """Run each step that is still needed. Raises `CalledProcessError` if a Relay command fails."""
     secret_key, api_key = Path(os.environ["RELAY_SECRET_KEYS_FILE"]), Path(os.environ["API_KEY_FILE"])
     if not secret_key.exists():
-        # before there is a key there is none to read
+        # The key file does not exist yet, so Relay must not try to read it.
         without = {name: text for name, text in os.environ.items() if name != "RELAY_SECRET_KEYS_FILE"}
         place(secret_key, run("secret-key", environment=without))
     run("migrate")
     if not api_key.exists():
         place(api_key, json.loads(run("keys", "create", "--local", "--scope", "admin", "--json"))["secret"])
-    tell(f"ready; the first key is in {api_key}: docker compose exec gateway cat {api_key}")
+    tell(f"Ready. To print the first API key, run: docker compose exec gateway cat {api_key}")
 
 
 def run(*words: str, environment: dict[str, str] | None = None) -> str:
-    """Run a command of Relay's; answers what it printed."""
+    """Run a Relay command and return its output."""
     return subprocess.run([RELAY, *words], env=environment, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
 def place(path: Path, text: str) -> None:
-    """Write a new file that only its owner can read, and that appears whole or not at all."""
+    """Atomically create a file that only its owner can read."""
     aside = path.with_name(f".{path.name}.new")
     aside.unlink(missing_ok=True)
     descriptor = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode=0o600)
@@ -41,12 +41,11 @@ def place(path: Path, text: str) -> None:
         file.flush()
         os.fsync(file.fileno())
     aside.rename(path)
-    tell(f"made {path}")
+    tell(f"Created {path}")
 
 
 def tell(line: str) -> None:
-    """Say something to whoever reads the log."""
-    print(line, file=sys.stderr)  # noqa: T201 - its output is the log
+    print(line, file=sys.stderr)  # noqa: T201 - stderr is the container's log
 
 
 if __name__ == "__main__":

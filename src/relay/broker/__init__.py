@@ -1,11 +1,9 @@
-"""The broker: what carries ids of deliveries that are due between the dispatchers of a fleet.
+"""The optional broker, which distributes the IDs of due deliveries among dispatchers.
 
-Owns the Protocol (`broker.py`) and its transport, Redis Streams. Which deliveries are announced, when again, and what
-is done meanwhile without a broker is the dispatcher's. Invariant: ids of rows that are committed in PostgreSQL go over
-the wire and nothing else, so whatever the broker holds may be lost at any moment.
+The broker carries only the IDs of rows committed in PostgreSQL, so its data can be lost at any time. The dispatcher
+decides what to announce and falls back to polling.
 
-What needs the client's library is imported when it is first asked for, by `relay.broker.RedisStreams`: that library
-brings ten megabytes with it, which a process without a broker does not pay.
+Classes that need redis-py are imported lazily, which saves about 10 MB in a process without a broker.
 """
 
 from importlib import import_module

@@ -1,16 +1,15 @@
-"""Where the broker is: its url, read once into what the client library wants.
+"""Parse the broker URL.
 
-Owns the forms of the url, which are those of redis-py and one more for Sentinel:
+The formats are those of redis-py, plus two for Sentinel:
 
     redis://[user[:password]@]host[:6379][/db]
-    rediss://…                                          with TLS, whose authorities and certificates are options
+    rediss://…                                          with TLS; CA and certificate files are query options
     redis+sentinel://[user[:password]@]host[:26379][,host[:port]…]/service[/db]
-    rediss+sentinel://…                                 with TLS, to the Sentinels as well
+    rediss+sentinel://…                                 with TLS, also to the Sentinels
 
-What is special in a user or a password is percent-encoded. The user and the password are the server's; Sentinels that
-want one of their own have it as options. An option that Relay does not know is refused, since a misspelled one would
-otherwise be no more than a wish. Invariant: neither `shown` nor a refusal holds a credential, also of a url whose
-password was not encoded.
+The user and password belong to the server and must be percent-encoded. Sentinel credentials are query options. Unknown
+options are rejected so that typos are not silently ignored. Neither `display_url` nor an error message contains a
+credential, even if the password was not encoded.
 """
 
 from __future__ import annotations
@@ -27,7 +26,7 @@ from relay.broker.interface import LONGEST_WAIT_SECONDS
 from relay.domain.url_authority import authority_of
 
 STREAM = "relay.deliveries"
-"""The key of the stream unless the url has another one: two installations on one server have one each."""
+"""The default stream key. Installations that share a server must each set their own."""
 
 SERVER_PORT, SENTINEL_PORT = 6379, 26379
 _SCHEMES = {
@@ -39,14 +38,14 @@ _SCHEMES = {
 
 
 class AddressRefused(ValueError):
-    """The url is none that Relay can use; the text says why, without any credential."""
+    """The broker URL is invalid. The message contains no credentials."""
 
 
 @dataclass(frozen=True, slots=True)
 class Address:
-    """Where the broker is. `service` is the name under which Sentinels know the primary; `hosts` are theirs then.
+    """A parsed broker URL. If `service` is set, it names the primary and `hosts` lists the Sentinels.
 
-    `socket_timeout` is None where the url leaves it to Relay, else more than `LONGEST_WAIT_SECONDS`.
+    `socket_timeout` is None for the default, and otherwise greater than `MAX_WAIT_SECONDS`.
     """
 
     shown: str
@@ -63,11 +62,11 @@ class Address:
 
 
 def read_address(url: str) -> Address:
-    """Read a broker's url. Raises `AddressRefused`."""
+    """Parse a broker URL, or raise `InvalidBrokerUrl`."""
     authority = authority_of(url)
     scheme = "" if authority is None else authority.scheme.lower()
     if authority is None or scheme not in _SCHEMES:
-        raise AddressRefused(f"the broker's url must begin with one of {', '.join(f'{each}://' for each in _SCHEMES)}")
+        raise AddressRefused(f"the broker URL must start with one of {', '.join(f'{each}://' for each in _SCHEMES)}")
     encrypted, watched = _SCHEMES[scheme]
     if "@" in authority.behind:
         raise AddressRefused(_CUT)
@@ -77,13 +76,13 @@ def read_address(url: str) -> Address:
     service, database = _path(parts.path, watched=watched)
     options = _options(parts.query)
     if len(hosts) > 1 and not watched:
-        raise AddressRefused("the broker's url may name several hosts only if they are Sentinels (redis+sentinel://)")
+        raise AddressRefused("the broker URL can list several hosts only for Sentinel (redis+sentinel://)")
     tls = {name: options.pop(name) for name in _TLS if name in options}
     if tls and not encrypted:
-        raise AddressRefused(f"{min(tls)} in the broker's url needs TLS: rediss:// or rediss+sentinel://")
+        raise AddressRefused(f"{min(tls)} in the broker URL requires TLS: use rediss:// or rediss+sentinel://")
     _look_into(tls)
     if not watched and not options.keys().isdisjoint(_OF_SENTINELS):
-        raise AddressRefused("sentinel_username and sentinel_password are for urls of Sentinels (redis+sentinel://)")
+        raise AddressRefused("sentinel_username and sentinel_password require a Sentinel URL (redis+sentinel://)")
     return Address(
         shown=f"{scheme}://{authority.places}{parts.path}",
         hosts=hosts,
@@ -97,10 +96,10 @@ def read_address(url: str) -> Address:
 
 
 _CUT = (
-    "an @ stands behind the hosts in the broker's url, so what is special in its user or password (/ as %2F, ? as %3F,"
-    " # as %23) ends these too early; one in an option is %40"
+    "the broker URL has an @ after its hosts: percent-encode special characters in the user and password (/ "
+    "as %2F, ? as %3F, # as %23), and write an @ in an option as %40"
 )
-"""What stands there is not repeated: it may be the rest of a password."""
+"""This does not quote the URL, because the text may be part of a password."""
 
 
 def _hosts(places: Sequence[str], port: int) -> tuple[tuple[str, int], ...]:
@@ -109,11 +108,11 @@ def _hosts(places: Sequence[str], port: int) -> tuple[tuple[str, int], ...]:
         try:
             host, own = urlsplit(f"//{place}").hostname, urlsplit(f"//{place}").port
         except ValueError:
-            raise AddressRefused(f"{place!r} in the broker's url is no host with a port") from None
+            raise AddressRefused(f"{place!r} in the broker URL is not a valid host and port") from None
         if not host:
-            raise AddressRefused("the broker's url names no host")
+            raise AddressRefused("the broker URL has no host")
         if own == 0:
-            raise AddressRefused(f"{place!r} in the broker's url has port 0, at which nobody answers")
+            raise AddressRefused(f"{place!r} in the broker URL has the invalid port 0")
         found.append((unquote(host), port if own is None else own))
     return tuple(found)
 
@@ -123,35 +122,37 @@ def _path(path: str, *, watched: bool) -> tuple[str | None, int]:
     service = None
     if watched:
         if not names:
-            raise AddressRefused("a Sentinel url ends in the name of the primary: redis+sentinel://host:26379/mymaster")
+            raise AddressRefused(
+                "a Sentinel URL must end with the primary's name: redis+sentinel://host:26379/mymaster"
+            )
         service = names.pop(0)
     if len(names) > 1 or not all(name.isascii() and name.isdecimal() for name in names):
-        raise AddressRefused(f"{path!r} in the broker's url is not the number of a database")
+        raise AddressRefused(f"{path!r} in the broker URL is not a database number")
     return service, int(names[0]) if names else 0
 
 
 def _file(text: str) -> str:
     if not Path(text).exists():
-        raise AddressRefused(f"{text!r}, which the broker's url names, does not exist")
+        raise AddressRefused(f"the path {text!r} in the broker URL does not exist")
     return text
 
 
 def _look_into(tls: Mapping[str, str | bool]) -> None:
-    """Whatever else a connection finds out about its files would be said of the server."""
+    """Load the TLS files now. An error at connect time would be blamed on the server."""
     context = ssl.create_default_context()
     authorities, certificate, key = (tls.get(name) for name in ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile"))
     try:
         if authorities:
             context.load_verify_locations(cafile=str(authorities))
     except OSError:
-        raise AddressRefused(f"ssl_ca_certs in the broker's url: {authorities!r} holds no certificate") from None
+        raise AddressRefused(f"ssl_ca_certs in the broker URL: {authorities!r} contains no certificate") from None
     try:
         if certificate:
             context.load_cert_chain(str(certificate), str(key) if key else None, password="")
     except OSError:
         raise AddressRefused(
-            f"ssl_certfile in the broker's url: {certificate!r} is no certificate whose key, without a password, is in"
-            f" {key or certificate!r}"
+            f"ssl_certfile in the broker URL: {certificate!r} must be a certificate whose unencrypted key is "
+            f"in {key or certificate!r}"
         ) from None
 
 
@@ -171,8 +172,8 @@ def _seconds(text: str) -> float:
     seconds = float(text)
     if not LONGEST_WAIT_SECONDS < seconds < 3600:
         raise AddressRefused(
-            f"socket_timeout={text} in the broker's url must be more than {LONGEST_WAIT_SECONDS:g} s, for which a read"
-            " waits while there is nothing to do; leave it out"
+            f"socket_timeout={text} in the broker URL must be longer than an idle read, which blocks for "
+            f"{LONGEST_WAIT_SECONDS:g} s; omit it to use the default"
         )
     return seconds
 
@@ -201,19 +202,19 @@ _OPTIONS: dict[str, Callable[[str], str | bool | float]] = {
 
 
 _NAME = re.compile("[a-z_]{1,30}")
-"""What may be repeated: anything else is hardly a misspelled option."""
+"""Only option names like this are quoted in errors. Anything else may be part of a password."""
 
 
 def _options(query: str) -> dict[str, Any]:
     read = {}
     for name, text in parse_qsl(query, keep_blank_values=True):
         if name not in _OPTIONS:
-            named = repr(name) if _NAME.fullmatch(name) else "something behind the ?"
-            raise AddressRefused(f"{named} is no option of the broker's url; there are {', '.join(sorted(_OPTIONS))}")
+            named = repr(name) if _NAME.fullmatch(name) else "a query parameter"
+            raise AddressRefused(f"{named} is not a broker URL option; allowed: {', '.join(sorted(_OPTIONS))}")
         try:
             read[name] = _OPTIONS[name](text)
         except AddressRefused:
             raise
         except ValueError:
-            raise AddressRefused(f"the broker's url has no valid value for {name}") from None
+            raise AddressRefused(f"the broker URL has an invalid value for {name}") from None
     return read

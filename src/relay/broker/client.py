@@ -1,8 +1,7 @@
-"""redis-py, set up so that nothing in it waits, goes on trying or decodes by a default.
+"""A redis-py client with explicit timeouts, retries and decoding.
 
-Owns how connections are made: to one server or to the primary that Sentinels name, with TLS where the url says so.
-Every connection asks for the server's version first. Invariant: the socket's timeout is longer than the longest read; a
-default of a library that is shorter would make a fault of every idle read.
+It connects to a single server, or to the primary that Sentinel reports, and checks the server's version on every new
+connection. The socket timeout must be longer than the longest blocking read, or every idle read would fail.
 """
 
 from __future__ import annotations
@@ -23,27 +22,26 @@ from relay.broker.errors import OLDEST_VERSION, Unusable
 from relay.broker.interface import LONGEST_WAIT_SECONDS
 
 ANSWER_SECONDS = 3.0
-"""Within which a server answers what it need not wait for, a new connection included."""
+"""Timeout for a non-blocking command, including the time to connect."""
 
 CONNECT_SECONDS = 2.0
 SENTINEL_SECONDS = 1.0
-"""Within which a Sentinel is reached, and answers. Several are asked one after the other."""
+"""Timeout for connecting to a Sentinel, and again for its response. Sentinels are tried in turn."""
 
 SOCKET_SECONDS = LONGEST_WAIT_SECONDS + 2 * ANSWER_SECONDS
-"""A backstop behind the bounds of every call, for all that is not one."""
+"""A fallback timeout for socket operations that no call's own timeout covers."""
 
 MOST_CONNECTIONS = 32
 
 
 def answer_seconds(address: Address) -> float:
-    """Within which the broker at this address answers, all its Sentinels asked."""
+    """Return the timeout for a command, including the time to try every Sentinel."""
     return ANSWER_SECONDS + (2 * SENTINEL_SECONDS * len(address.hosts) if address.service else 0.0)
 
 
 @dataclass(frozen=True, slots=True)
 class ServerFacts:
-    """What a server says of itself: `server` is its name and version, `eviction` what it does at its `memory_bound` in
-    bytes, which is 0 where there is none."""
+    """The server's name and version, role, eviction policy and memory limit in bytes (0 if unlimited)."""
 
     server: str
     is_replica: bool
@@ -52,10 +50,10 @@ class ServerFacts:
 
 
 class Client:
-    """The library's client, with what belongs to it."""
+    """A redis-py client and its Sentinel connections."""
 
     def __init__(self, address: Address) -> None:
-        """Connects to nothing yet."""
+        """Configure the client without connecting."""
         self._sentinel: Sentinel | None = None
         settings = {
             **_plain(address.socket_timeout or SOCKET_SECONDS, CONNECT_SECONDS),
@@ -78,20 +76,22 @@ class Client:
                 "password": address.sentinel_password,
             }
             tls |= {} if address.tls is None else {"ssl": True}
-            watchers: Any = Sentinel  # the library does not type its arguments
+            watchers: Any = Sentinel  # redis-py does not annotate these arguments.
             self._sentinel = watchers(list(address.hosts), sentinel_kwargs={**own, **tls})
             self._redis = self._sentinel.master_for(address.service, **settings, **tls)
-        # what the library would make of answers differs by its version and the protocol's; they are read in `entries`
+        # Keep responses raw, because redis-py's parsing varies by version and protocol. `entries` parses them.
         self._redis.response_callbacks.clear()
 
-    async def ask(self, *command: bytes | int | str) -> Any:  # noqa: ANN401 - it is the command that knows
-        """What the server answers to a command, as it stands on the wire (RESP 2). Raises what redis-py raises."""
-        ask: Any = self._redis.execute_command  # the library does not type it
+    async def ask(self, *command: bytes | int | str) -> Any:  # noqa: ANN401 - the type depends on the command
+        """Run a command and return its raw RESP2 response. redis-py's exceptions propagate."""
+        ask: Any = self._redis.execute_command  # redis-py does not annotate this method.
         return await ask(*command)
 
     async def ask_all(self, commands: Iterable[Sequence[bytes | int | str]]) -> list[Any]:
-        """The answers to several commands in one round trip. The first refusal is raised as the server gave it: the
-        library would add the command, with its arguments."""
+        """Run several commands in one round trip and return their responses.
+
+        The first error is raised here, because redis-py would add the command's arguments to its message.
+        """
         pipeline: Any = self._redis.pipeline(transaction=False)
         for command in commands:
             pipeline.execute_command(*command)
@@ -102,7 +102,6 @@ class Client:
         return answers
 
     async def facts(self) -> ServerFacts:
-        """What the server says of itself."""
         told = _parsed(await self.ask("INFO", "server", "memory", "replication"))
         return ServerFacts(
             server=f"Valkey {told['valkey_version']}" if "valkey_version" in told else f"Redis {told['redis_version']}",
@@ -112,20 +111,21 @@ class Client:
         )
 
     async def forget_idle(self) -> None:
-        """Close the connections that nobody uses, since one that failed tells about them all."""
+        """Close idle connections. If one connection has failed, the others probably have too."""
         await self._redis.connection_pool.disconnect(inuse_connections=False)
 
     async def close(self) -> None:
-        """Close all connections."""
         await self._redis.connection_pool.disconnect()
         if self._sentinel is not None:
             await self._sentinel.aclose()
 
 
 def _plain(seconds: float, to_connect: float) -> dict[str, Any]:
-    """One retry, at once, of what a closed connection took with it: the server may have closed what lay idle, and a
-    primary may have been demoted. More is the caller's to repeat, who meanwhile polls. The protocol is the one that
-    every server since 7.0 answers alike."""
+    """Return connection options that retry once, immediately, after a lost connection.
+
+    The server may have closed an idle connection, or the primary may have been demoted. Further retries are up to the
+    caller. RESP2 is used because all servers since 7.0 respond to it the same way.
+    """
     return {
         "socket_timeout": seconds,
         "socket_connect_timeout": to_connect,
@@ -137,12 +137,12 @@ def _plain(seconds: float, to_connect: float) -> dict[str, Any]:
 
 
 async def _greet(connection: Connection) -> None:
-    """Log in, and be sure that the server is one, and new enough. Raises `Unusable`."""
+    """Authenticate, and raise `UnsupportedServer` unless this is a supported version of Redis or Valkey."""
     try:
         await connection.on_connect()
         await connection.send_command("INFO", "server", check_health=False)
         told = await connection.read_response()
-    except (ValueError, InvalidResponse) as error:  # the library reads what should be a number
+    except (ValueError, InvalidResponse) as error:  # redis-py failed to parse a number.
         raise Unusable(_NO_SERVER) from error
     except ConnectionLost as error:
         if _HUNG_UP not in str(error):
@@ -154,13 +154,13 @@ async def _greet(connection: Connection) -> None:
     if not major.isdecimal():
         raise Unusable(_NO_SERVER)
     if int(major) < OLDEST_VERSION:
-        raise Unusable(f"is Redis {version}, and Relay needs Redis {OLDEST_VERSION}.0 or newer, or Valkey")
+        raise Unusable(f"is Redis {version}, but Relay requires Redis {OLDEST_VERSION}.0 or newer, or Valkey")
 
 
 _HUNG_UP = "closed by server"
-_NO_SERVER = "does not answer as Redis and Valkey do: something else is at that address, or it speaks TLS (rediss://)"
+_NO_SERVER = "does not respond like Redis or Valkey: check the address, or use rediss:// if it requires TLS"
 
 
 def _parsed(told: bytes | str) -> dict[str, str]:
-    """The answer to INFO: `name:value` in lines, under headings."""
+    """Parse the `name:value` lines of an INFO response."""
     return dict(line.partition(":")[::2] for line in str_if_bytes(told).splitlines())

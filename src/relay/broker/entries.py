@@ -1,7 +1,7 @@
-"""Messages as entries of a stream, and what servers answer about them.
+"""Encode and decode stream entries.
 
-Pure. An entry has one field, whose value is the ids of its deliveries, 16 bytes each and nothing else. Whatever looks
-different was not written by Relay, or was torn; it is told apart here, not judged.
+An entry has one field, whose value is the concatenated 16-byte delivery IDs. Any other entry is foreign or corrupt, and
+is reported separately.
 """
 
 from __future__ import annotations
@@ -16,38 +16,40 @@ FIELD = b"ids"
 _ID_BYTES = 16
 
 Entry = tuple[bytes, Sequence[bytes] | None] | None
-"""As the server writes it (RESP 2): its id and its fields with their values in turn. The fields are nil where the entry
-was deleted from the stream and is still pending, and so is, before 7.0, the whole of it."""
+"""A RESP2 stream entry: its ID and a flat list of fields and values. For a pending entry that was deleted, the list is
+nil. Before Redis 7.0, the whole entry is nil.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Entries:
-    """Entries as read: messages, and the ids of those that are none."""
+    """Decoded messages, and the IDs of invalid entries."""
 
     messages: tuple[Message, ...] = ()
     alien: tuple[str, ...] = ()
 
 
 def written(deliveries: Sequence[UUID]) -> bytes:
-    """The value of a message's field. Raises `ValueError` for no delivery or too many."""
+    """Encode a message's field value. Raises `ValueError` for zero or too many IDs."""
     if not 0 < len(deliveries) <= MESSAGE_DELIVERIES:
-        raise ValueError(f"a message carries 1 to {MESSAGE_DELIVERIES} ids, not {len(deliveries)}")
+        raise ValueError(f"a message must have 1 to {MESSAGE_DELIVERIES} IDs, not {len(deliveries)}")
     return b"".join(delivery.bytes for delivery in deliveries)
 
 
 def read_new(reply: Sequence[tuple[bytes, Sequence[Entry]]] | None) -> Entries:
-    """What XREADGROUP answered for one stream; nil where nothing came in time."""
+    """Parse an XREADGROUP reply for one stream. The reply is nil after a timeout."""
     return _told_apart(reply[0][1]) if reply else Entries()
 
 
 def read_all(reply: Sequence[Entry]) -> Entries:
-    """What XRANGE answered."""
     return _told_apart(reply)
 
 
 def read_claimed(reply: tuple[bytes, Sequence[Entry]] | tuple[bytes, Sequence[Entry], object]) -> tuple[bytes, Entries]:
-    """What XAUTOCLAIM answered: where to go on, and the entries. A third element (from 7.0 on) names deleted entries,
-    which the server has made nobody's already; before, they stand among the others as nil."""
+    """Parse an XAUTOCLAIM reply into the next cursor and the entries.
+
+    Since Redis 7.0, a third element lists deleted entries. It is ignored because the server has already released them.
+    """
     return reply[0], _told_apart(reply[1])
 
 
@@ -66,7 +68,7 @@ def _told_apart(entries: Sequence[Entry]) -> Entries:
 
 
 def _deliveries(fields: Sequence[bytes] | None) -> tuple[UUID, ...]:
-    """The ids that an entry carries; none where it is not one of Relay's."""
+    """Return an entry's delivery IDs, or an empty tuple if it is invalid."""
     if fields is None or len(fields) != 2 or fields[0] != FIELD:
         return ()
     value = fields[1]

@@ -1,7 +1,6 @@
-"""What a client library and a server say when they cannot, in words that say what to do.
+"""Translate redis-py exceptions into messages that say how to fix the problem.
 
-Owns the translation of redis-py's exceptions, once, at the edge of the room. Invariant: no argument of a command and no
-credential gets into the words.
+Messages never contain credentials or command arguments.
 """
 
 from __future__ import annotations
@@ -17,70 +16,71 @@ OLDEST_VERSION = 7
 _MOST_SAID = 200
 
 _SAID: dict[str, str] = {
-    "LOADING": "still loads its data from disk; it answers once that is done",
-    "READONLY": (
-        "is a replica, which takes no writes: RELAY_BROKER_URL must name the primary, or Sentinels that know it"
-    ),
+    "LOADING": "is still loading its data from disk; wait for it to finish",
+    "READONLY": ("is a read-only replica: point RELAY_BROKER_URL at the primary or at its Sentinels"),
     "MISCONF": (
-        "takes no writes since it cannot save its snapshots: look at its disk and its log (stop-writes-on-bgsave-error)"
+        "rejects writes because it cannot save snapshots: check its disk and log (stop-writes-on-bgsave-error)"
     ),
-    "OOM": "is at its maxmemory: raise it, or see what else is kept there; Relay keeps a few megabytes at most",
-    "NOAUTH": "wants a password: put it into RELAY_BROKER_URL",
-    "WRONGPASS": "does not take the user and password in RELAY_BROKER_URL",
-    "NOPERM": "does not let this user do what Relay must: allow ~{stream} with"
-    " +@stream, +eval, +exists, +info, +time, and +select for another database than 0",
-    "WRONGTYPE": "keeps something else under the key {stream}: remove it, or give Relay another (?stream=NAME)",
-    "NOREPLICAS": "takes no writes since too few of its replicas answer (min-replicas-to-write)",
+    "OOM": "has reached maxmemory: raise the limit or remove other data; Relay stores only a few megabytes",
+    "NOAUTH": "requires a password: add it to RELAY_BROKER_URL",
+    "WRONGPASS": "rejected the user and password in RELAY_BROKER_URL",
+    "NOPERM": (
+        "denied a command to this user: allow ~{stream} with +@stream, +eval, +exists, +info, +time, and +select "
+        "for a database other than 0"
+    ),
+    "WRONGTYPE": "has a different data type under the key {stream}: delete it, or use another key (?stream=NAME)",
+    "NOREPLICAS": "rejects writes because too few replicas are connected (min-replicas-to-write)",
     "MASTERDOWN": "is a replica that has lost its primary",
-    "BUSY": "is busy with somebody's script (SCRIPT KILL ends it)",
+    "BUSY": "is busy running a script (stop it with SCRIPT KILL)",
     **dict.fromkeys(
         ("MOVED", "ASK", "CLUSTERDOWN", "CROSSSLOT", "TRYAGAIN"),
-        "is a Redis Cluster, which Relay does not use as broker: one server, or one with Sentinels, carries the ids",
+        "is a Redis Cluster, which Relay does not support: use a single server or Sentinel",
     ),
     **dict.fromkeys(
         ("NOGROUP", "UNBLOCKED"),
-        "loses its stream again and again: its maxmemory-policy must be noeviction, and nobody may flush it all the"
-        " time",
+        ("keeps losing its stream: set maxmemory-policy to noeviction, and check that nothing flushes it repeatedly"),
     ),
 }
-"""What the first word of a server's refusal means."""
+"""Messages by Redis error code."""
 
 
-_PLAIN = "; RELAY_BROKER_URL asks for TLS (rediss): does it speak that there?"
+_PLAIN = "; RELAY_BROKER_URL uses TLS (rediss), so check that the server does too"
 
 _SAID_OF_THE_LAST = ("invalid start ID for the interval", "exhausted the last possible ID")
 _AT_THE_LAST = (
-    "has an entry with the last possible id under the key {stream}, which Relay did not write and behind which nothing"
-    " can be added: remove that key (DEL {stream}); what was announced is announced again"
+    "has a foreign entry with the maximum ID under the key {stream}, so nothing can be added: delete the key "
+    "(DEL {stream}), and Relay will announce the deliveries again"
 )
 
 _NO_PRIMARY = (
-    "gave no primary: no Sentinel answers, or takes what there is of sentinel_password, or knows a primary of this name"
-    " that is up"
+    "has no primary: check that a Sentinel is reachable, accepts sentinel_password and knows a running "
+    "primary with this name"
 )
-_NO_SENTINEL = "is no Sentinel: write redis:// or rediss:// for the server itself"
-_NO_STREAMS = "knows no streams: if it is a Sentinel, write redis+sentinel://host:26379/NAME"
+_NO_SENTINEL = "is not a Sentinel: use redis:// or rediss:// to connect to a server directly"
+_NO_STREAMS = "does not support streams: if it is a Sentinel, use redis+sentinel://host:26379/NAME"
 
 
 class Unusable(RedisError):
-    """What answers there is nothing that Relay can use: too old, or no such server at all."""
+    """The server is too old, or is not Redis or Valkey."""
 
 
 def code_of(error: BaseException) -> str:
-    """The first word of what a server refused with: `NOGROUP`. The library takes some of them away and keeps them."""
+    """Return a Redis error code such as `NOGROUP`. redis-py moves some codes out of the message."""
     if isinstance(error, BusyLoadingError):
         return "LOADING"
     return str(getattr(error, "status_code", None) or str(error).split(" ", 1)[0])
 
 
 def is_emptied(error: BaseException) -> bool:
-    """Whether an error says that the stream or the group is gone. A read that was waiting is told so in another way
-    before 7.2 (UNBLOCKED) than from then on (NOGROUP)."""
+    """Return whether the error means that the stream or consumer group is gone.
+
+    A blocked read gets UNBLOCKED before Redis 7.2, and NOGROUP since.
+    """
     return isinstance(error, ResponseError) and code_of(error) in {"NOGROUP", "UNBLOCKED"}
 
 
 def unavailable(error: Exception, *, shown: str, stream: str, bound: float) -> BrokerUnavailable:
-    """An error of the library or of the network, translated."""
+    """Translate a redis-py or network error."""
     code = code_of(error)
     if isinstance(error, Unusable):
         words = str(error)
@@ -91,18 +91,17 @@ def unavailable(error: Exception, *, shown: str, stream: str, bound: float) -> B
     elif isinstance(error, AuthenticationError):
         words = _SAID["WRONGPASS"]
     elif isinstance(error, (TimeoutError, SocketTimeout)):
-        words = f"did not answer within {bound:g} s{_PLAIN if shown.startswith('rediss') else ''}"
+        words = f"did not respond within {bound:g} s{_PLAIN if shown.startswith('rediss') else ''}"
     elif any(said in str(error) for said in _SAID_OF_THE_LAST):
         words = _AT_THE_LAST.format(stream=stream)
-    elif "unknown command" in str(error):  # with its arguments
+    elif "unknown command" in str(error):  # The original message includes the arguments.
         words = _NO_SENTINEL if "sentinel" in str(error).lower() else _NO_STREAMS
     elif isinstance(error, ResponseError):
-        words = f"refused: {_plain(error)}"
+        words = f"returned an error: {_plain(error)}"
     else:
         words = f"cannot be reached: {_plain(error) or type(error).__name__}"
     return BrokerUnavailable(f"the broker at {shown} {words}")
 
 
 def _plain(error: Exception) -> str:
-    """One line of what an error says."""
     return " ".join(str(error).split())[:_MOST_SAID]

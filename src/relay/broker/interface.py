@@ -1,24 +1,17 @@
-"""What a dispatcher asks of a broker, whatever carries the ids.
+"""The interface between a dispatcher and a broker.
 
-Owns the Protocol and the values that cross it. `tests/broker/conformance.py` says the same in tests, which every
-transport passes, the one in memory (`tests/support`) included.
+Every implementation must pass the broker conformance tests, which check these rules:
 
-How a transport behaves, in one place:
-
-- Every announcement is read by one consumer of the fleet, which then holds it (it is *pending*) until it acknowledges
-  it; what is held for long by a consumer that is gone is taken over with `reclaim`. Nothing is promised beyond that: an
-  announcement may come twice, late, or never. The claim in PostgreSQL makes of the first two one delivery, the sweep of
-  the third.
-- Every call ends within its bound: `wait_seconds` for `receive`, and a few seconds for the answer, whatever the network
-  or the server do. Cancelling a call is safe; what it was about may or may not have happened.
-- Each call may raise `BrokerUnavailable`. The object stays good: the next call tries again by itself, on a fresh
-  connection. Nothing is waited for in between, so whoever calls in a loop paces it.
-- A server that came back empty (restart, FLUSHALL, eviction, failover to one that had nothing) is no fault: the call
-  that finds out makes the group anew, from the first entry on, says so once with `BrokerEmptied`, and answers as from
-  an empty broker. What was announced and is gone comes again by the sweep.
-- What is in the stream and was not written by Relay, or cannot be read, is removed and told of with
-  `BrokerEntriesDropped`; it is never handed out and never an error.
-- Calls may be made from several tasks at once; a `receive` that waits holds up no other call.
+- Each message is read by one consumer, and is *pending* until that consumer acknowledges it. `reclaim` takes over
+  messages from consumers that are gone. A message may arrive twice, late or never. The claim in PostgreSQL handles the
+  first two cases, and the sweep handles the third.
+- Every call times out after a few seconds, plus `wait_seconds` for `receive`. Canceling a call is safe, but it may or
+  may not have taken effect.
+- Any call may raise `BrokerUnavailable`. The next call reconnects immediately, so a caller that loops must back off.
+- Data loss (restart, FLUSHALL, eviction or failover) is not an error. The call that detects it recreates the consumer
+  group from the first entry, emits `BrokerEmptied` once, and continues. The sweep announces the lost deliveries again.
+- Foreign or corrupt entries are deleted and reported with `BrokerEntriesDropped`. They are never returned.
+- Calls may run concurrently. A blocked `receive` does not delay other calls.
 """
 
 from __future__ import annotations
@@ -29,16 +22,14 @@ from typing import Protocol
 from uuid import UUID
 
 MESSAGE_DELIVERIES = 50
-"""How many ids one message carries at most."""
 
 LONGEST_WAIT_SECONDS = 5.0
-"""How long a `receive` waits at most: also how long it may take to notice that nobody is there any more."""
+"""Maximum time that `receive` blocks, which also limits how long a dead connection goes unnoticed."""
 
 
 @dataclass(frozen=True, slots=True)
 class Message:
-    """One announcement as a consumer reads it: the transport's own id of it, for `acknowledge`, and 1 to
-    `MESSAGE_DELIVERIES` delivery ids in the order in which they were announced."""
+    """A broker message: its ID, for `acknowledge`, and its delivery IDs in the order in which they were announced."""
 
     id: str
     deliveries: tuple[UUID, ...]
@@ -46,11 +37,11 @@ class Message:
 
 @dataclass(frozen=True, slots=True)
 class Standing:
-    """What the broker still holds: messages that no consumer has read yet (0 where there is no group or no stream;
-    exact up to 1,000, and that many where there are more), and messages that were read and not acknowledged.
+    """The numbers of unread and pending messages.
 
-    The oldest of the unread was announced `unread_seconds` ago by the server's clock: negative where that was put back.
-    Messages are read in order, so what was announced before that one was read, or is lost.
+    `unread` is capped at 1,000, and is 0 if the stream or group does not exist. `unread_seconds` is the age of the
+    oldest unread message by the server's clock, and is negative if that clock was set back. Messages are read in order,
+    so any older message was either read or lost.
     """
 
     unread: int
@@ -59,40 +50,45 @@ class Standing:
 
 
 class BrokerUnavailable(Exception):
-    """The broker did not do what it was asked, now: it is away, does not answer, or refuses. The text says which, and
-    what to do where that is known; no credential is in it."""
+    """The broker is unreachable, timed out or returned an error. The message contains no credentials."""
 
 
 class Broker(Protocol):
-    """A transport for ids, as one consumer of the fleet sees it. See the module for what holds of every call."""
+    """One consumer's connection to the broker. The module docstring lists the rules for every call."""
 
     async def announce(self, batches: Sequence[Sequence[UUID]]) -> None:
-        """Announce each batch of 1 to `MESSAGE_DELIVERIES` ids as one message, all in one round trip; nothing to
-        announce asks nobody. Where it raises, any part of them may have been announced."""
+        """Publish each batch of 1 to `MAX_IDS_PER_MESSAGE` IDs as one message, in a single round trip.
+
+        An empty list makes no request. If this raises, some of the batches may have been published.
+        """
         ...
 
     async def receive(self, *, count: int, wait_seconds: float) -> Sequence[Message]:
-        """Up to `count` messages that nobody has read, oldest first, as soon as there is one; empty after
-        `wait_seconds` without any, which is no fault. 0 does not wait, and more than `LONGEST_WAIT_SECONDS` is that."""
+        """Return up to `count` unread messages, oldest first, as soon as any is available.
+
+        Returns nothing after `wait_seconds`, which is capped at `MAX_WAIT_SECONDS`. A value of 0 does not block.
+        """
         ...
 
     async def reclaim(self, *, idle_seconds: float, count: int) -> Sequence[Message]:
-        """Take over up to `count` messages that were read, by whichever consumer (this one included), and neither
-        acknowledged nor taken over for `idle_seconds`. One call looks at a part of what is pending and the next goes on
-        behind it; an empty answer means that a part, not that everything, was looked at. Consumers of processes that
-        are gone are forgotten on the way, once nothing is pending for them."""
+        """Take over up to `count` messages that have been pending for `idle_seconds`, from any consumer.
+
+        Each call scans part of the pending list and the next call continues from there, so an empty result does not
+        mean that nothing is idle. This also removes inactive consumers that have no pending messages.
+        """
         ...
 
     async def acknowledge(self, messages: Sequence[str]) -> None:
-        """Be done with messages, by their ids: they are pending no more and leave the stream, together. Ids that are
-        not known (any more) are passed over."""
+        """Atomically acknowledge and delete messages by ID. Unknown IDs are ignored."""
         ...
 
     async def standing(self) -> Standing:
-        """What is unread and pending, both at one moment."""
+        """Return a consistent snapshot of the unread and pending counts."""
         ...
 
     async def close(self) -> None:
-        """Be a consumer no more. What is pending for it stays so, for another to reclaim. Never raises, ends within a
-        few seconds, and may be called again; no other call may follow."""
+        """Leave the consumer group. Pending messages remain for another consumer to reclaim.
+
+        This never raises, returns within a few seconds and can be repeated. No other method may be called afterward.
+        """
         ...

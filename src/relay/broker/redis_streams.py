@@ -1,11 +1,8 @@
-"""Redis Streams as the broker: one stream, one consumer group for the fleet, one consumer per process.
+"""The Redis Streams broker: one stream, one consumer group and one consumer per process.
 
-Owns the commands and what follows from each answer. Leaves connections to `client`, words to `faults`, entries to
-`entries`. Never trims: that would delete what nobody has read yet; what is acknowledged is deleted, and the publisher
-bounds the rest.
-
-Invariants: every call ends within its bound; a group is made from the first entry on, so that what was announced
-while there was none is read; a consumer goes only while it holds nothing.
+The stream is never trimmed, because that would delete unread messages. Acknowledged messages are deleted, and the
+publisher limits the rest. The group is created from the first entry, so that it reads messages published while it did
+not exist. A consumer is removed only if it has no pending messages.
 """
 
 from __future__ import annotations
@@ -29,27 +26,27 @@ from relay.domain.telemetry.events import BrokerEmptied, BrokerEntriesDropped, L
 
 GROUP = "dispatchers"
 MOST_COUNTED = 1_000
-"""How far unread messages are counted: what they are asked for is whether there are any."""
+"""Unread messages are counted only this far, because callers mainly need to know whether there are any."""
 
 GONE_SECONDS = 3_600.0
-"""After how long without a read a consumer that holds nothing is forgotten. One that was only away is made anew by its
-next read."""
+"""Idle time after which a consumer without pending messages is removed. Its next read recreates it."""
 
 MOST_REMADE, REMADE_SECONDS = 5, 10.0
-"""How often the group is made anew within so many seconds before that is a fault: a server that evicts the stream as
-fast as it is made would have whoever reads go round and round."""
+"""Recreating the group more often than this is an error. Otherwise, a server that keeps evicting the stream would put
+readers in a busy loop.
+"""
 
 CLOSE_SECONDS = 1.0
-"""Within which each of the two steps of a close ends, beside what closing the idle connections may take."""
+"""Timeout for each of the two steps of `close`, and for closing idle connections after an error."""
 
 _START = b"0-0"
 Answer = TypeVar("Answer")
 
 
 class RedisStreams:
-    """The broker at an address, as the consumer of this name sees it; implements `Broker`.
+    """A `Broker` backed by Redis Streams.
 
-    Make it inside the loop it is to be used in. It connects when it is first asked something.
+    Create it in the event loop that will use it. It connects on first use.
     """
 
     def __init__(self, address: Address, *, consumer: str, emit: Listener) -> None:
@@ -58,20 +55,18 @@ class RedisStreams:
         self._answers_in = answer_seconds(address)
         self._claims_from = _START
         self._grouped = 0
-        """How often this process has made or found the group; 0 until the first time."""
+        """How often this process has created or found the consumer group."""
         self._making = asyncio.Lock()
         self._places = asyncio.Semaphore(MOST_CONNECTIONS)
-        """Who finds no connection waits for one, within its bound, as the library does not."""
+        """Makes callers wait for a free connection. redis-py would raise instead."""
         self._remade: deque[float] = deque(maxlen=MOST_REMADE)
 
     async def announce(self, batches: Sequence[Sequence[UUID]]) -> None:
-        """See `Broker`."""
         values = list(map(written, batches))
         if values:
             await self._within(self._answers_in, lambda: self._add(values))
 
     async def receive(self, *, count: int, wait_seconds: float) -> Sequence[Message]:
-        """See `Broker`."""
         if count < 1:
             return ()
         wait = max(0.0, min(wait_seconds, LONGEST_WAIT_SECONDS))
@@ -82,7 +77,6 @@ class RedisStreams:
         return await self._ours(entries)
 
     async def reclaim(self, *, idle_seconds: float, count: int) -> Sequence[Message]:
-        """See `Broker`."""
         if count < 1:
             return ()
         entries = await self._within(
@@ -91,41 +85,40 @@ class RedisStreams:
         return await self._ours(entries)
 
     async def acknowledge(self, messages: Sequence[str]) -> None:
-        """See `Broker`. XACK answers 0 where the group is gone, which is as good: nothing is pending then."""
+        """Acknowledge and delete messages. If the group is gone, XACK returns 0 and nothing is pending anyway."""
         if messages:
             await self._within(self._answers_in, lambda: self._run(FINISH, *messages))
 
     async def standing(self) -> Standing:
-        """See `Broker`. Makes no group: where there is none, nothing is unread."""
+        """Return the unread and pending counts without creating the group."""
         unread, pending, age = await self._within(self._answers_in, lambda: self._run(STANDING, MOST_COUNTED))
         return Standing(unread, pending, age / 1000)
 
     async def facts(self) -> ServerFacts:
-        """What the server says of itself. Changes nothing, and makes no consumer."""
+        """Return information about the server without creating a consumer."""
         return await self._within(self._answers_in, self._client.facts)
 
     async def held(self, count: int) -> Sequence[Message]:
-        """The oldest messages of the stream, read or not. Changes nothing, and makes no consumer."""
+        """Return the oldest messages, whether read or not, without consuming them."""
         asked = ("XRANGE", self._address.stream, "-", "+", "COUNT", count)
         return read_all(await self._within(self._answers_in, lambda: self._client.ask(*asked))).messages
 
     async def close(self) -> None:
-        """See `Broker`."""
-        if self._grouped:  # else there is no consumer of this name
-            with suppress(BrokerUnavailable):  # others forget it later
+        if self._grouped:  # Otherwise this consumer was never created.
+            with suppress(BrokerUnavailable):  # Another consumer will remove it later.
                 await self._within(CLOSE_SECONDS, lambda: self._run(FORGET, 0, self._consumer))
-        with suppress(RedisError, OSError):  # a connection that cannot say farewell is as closed
+        with suppress(RedisError, OSError):  # A connection that fails to close cleanly is still closed.
             async with asyncio.timeout(CLOSE_SECONDS):
                 await self._client.close()
 
-    # Commands, one round trip each.
+    # Each of these commands takes one round trip.
 
     async def _add(self, values: Sequence[bytes]) -> None:
         await self._client.ask_all(("XADD", self._address.stream, "*", FIELD, value) for value in values)
 
     async def _read(self, count: int, wait: float) -> Entries:
         milliseconds = round(wait * 1000)
-        block = ("BLOCK", milliseconds) if milliseconds else ()  # BLOCK 0 would wait for ever
+        block = ("BLOCK", milliseconds) if milliseconds else ()  # BLOCK 0 would wait forever.
         of = ("GROUP", GROUP, self._consumer, "COUNT", count, *block, "STREAMS", self._address.stream, ">")
         return read_new(await self._client.ask("XREADGROUP", *of))
 
@@ -137,20 +130,20 @@ class RedisStreams:
         self._claims_from, entries = read_claimed(claimed)
         return entries
 
-    async def _run(self, script: str, *arguments: int | str) -> Any:  # noqa: ANN401 - it is the script that knows
+    async def _run(self, script: str, *arguments: int | str) -> Any:  # noqa: ANN401 - the type depends on the script
         return await self._client.ask("EVAL", script, 1, self._address.stream, GROUP, *arguments)
 
-    # What holds of every call.
+    # Error handling that all calls share.
 
     async def _ours(self, entries: Entries) -> Sequence[Message]:
-        """The messages; what is none is removed and told of."""
+        """Delete and report invalid entries, and return the valid messages."""
         if entries.alien:
             await self.acknowledge(entries.alien)
             self._emit(BrokerEntriesDropped(len(entries.alien)))
         return entries.messages
 
     async def _in_group(self, ask: Callable[[bool], Awaitable[Answer]]) -> Answer:
-        """Ask; where the group is gone make it, and ask again."""
+        """Run `call`. If the consumer group is missing, create it and retry once."""
         known = self._grouped
         try:
             answer = await ask(False)
@@ -158,21 +151,21 @@ class RedisStreams:
             if not is_emptied(error):
                 raise
             async with self._making:
-                if self._grouped == known:  # else another task has made it meanwhile
+                if self._grouped == known:  # Otherwise another task has already created it.
                     await self._make_group(error)
             return await ask(True)
         self._grouped = self._grouped or 1
         return answer
 
     async def _make_group(self, gone: ResponseError) -> None:
-        """Make the group, from the first entry on. Raises `gone` where that has to be done all the time."""
+        """Create the group from the first entry. Raise `cause` if it has been recreated too often."""
         now = asyncio.get_running_loop().time()
         if len(self._remade) == MOST_REMADE and now - self._remade[0] < REMADE_SECONDS:
             raise gone
         try:
             await self._client.ask("XGROUP", "CREATE", self._address.stream, GROUP, "0", "MKSTREAM")
         except ResponseError as error:
-            if code_of(error) != "BUSYGROUP":  # another consumer was first
+            if code_of(error) != "BUSYGROUP":  # Another consumer may have created it first.
                 raise
         self._remade.append(now)
         self._claims_from = _START
@@ -181,12 +174,12 @@ class RedisStreams:
             self._emit(BrokerEmptied())
 
     async def _within(self, seconds: float, ask: Callable[[], Awaitable[Answer]]) -> Answer:
-        """Ask, and have an answer or `BrokerUnavailable` within so many seconds."""
+        """Run `call` with a timeout, and translate any failure into `BrokerUnavailable`."""
         try:
             async with asyncio.timeout(seconds), self._places:
                 return await ask()
         except (RedisError, OSError) as error:
-            with suppress(RedisError, OSError):  # they are of a server that has just failed
+            with suppress(RedisError, OSError):  # The server has just failed, so closing may fail too.
                 async with asyncio.timeout(CLOSE_SECONDS):
                     await self._client.forget_idle()
             address = self._address

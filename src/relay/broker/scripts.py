@@ -1,7 +1,4 @@
-"""What must be one step for the server: four scripts in its Lua, each run as a whole.
-
-Owns what asks and acts, or asks twice, at one moment. `KEYS[1]` is the stream and `ARGV[1]` the group.
-"""
+"""Lua scripts for operations that must be atomic. `KEYS[1]` is the stream and `ARGV[1]` is the group."""
 
 STANDING = """
 if redis.call('EXISTS', KEYS[1]) == 0 then return {0, 0, 0} end
@@ -20,11 +17,9 @@ for _, group in ipairs(redis.call('XINFO', 'GROUPS', KEYS[1])) do
 end
 return {0, 0, 0}
 """
-"""Entries behind the last that was delivered to the group, counted up to `ARGV[2]`, those pending, and how many
-milliseconds ago the oldest of the first was added, which its id tells.
+"""Return the unread count (up to `ARGV[2]`), the pending count and the age of the oldest unread entry in ms.
 
-The server's own `lag` is null after deletes, and wrong after trims before 7.4.2; every acknowledged message is deleted
-here. The entries themselves cannot be wrong.
+This counts entries because the server's own `lag` is null after deletes, and wrong after trims before Redis 7.4.2.
 """
 
 AMEND = """
@@ -47,8 +42,9 @@ for _, group in ipairs(redis.call('XINFO', 'GROUPS', KEYS[1])) do
 end
 return 0
 """
-"""Remove a group that somebody has moved past the last entry that there ever was: it would read none of those that are
-added until their ids, which are times, come there. Whoever reads makes it anew, and reads them."""
+"""Destroy the group if it was moved past the stream's last ID. It would skip new entries until their time-based IDs
+caught up. The next read recreates it.
+"""
 
 FORGET = """
 local forgotten = 0
@@ -63,10 +59,9 @@ for _, consumer in ipairs(redis.call('XINFO', 'CONSUMERS', KEYS[1], ARGV[1])) do
 end
 return forgotten
 """
-"""Remove consumers that asked for nothing for `ARGV[2]` milliseconds and hold nothing, of the name `ARGV[3]` or any.
+"""Remove consumers that have no pending messages and have been idle for `ARGV[2]` ms. `ARGV[3]` is an optional name.
 
-Removing a consumer removes what is pending for it, which nobody could take over then: so that it holds nothing is
-looked at in the same step.
+Removing a consumer discards its pending messages, so the check and the removal must be atomic.
 """
 
 FINISH = """
@@ -78,5 +73,6 @@ for at = 2, #ARGV, 1000 do
 end
 return known
 """
-"""Acknowledge and delete the entries `ARGV[2]` and on. A message that was acknowledged and stayed in the stream would
-never leave it."""
+"""Acknowledge and delete the entries from `ARGV[2]` on. An acknowledged entry would otherwise stay in the stream
+forever.
+"""

@@ -1,9 +1,6 @@
-"""Settings: the environment, read once, as one frozen record.
+"""Read settings from the environment into one immutable, validated `Settings` object.
 
-Owns every setting's name, form, default and meaning (`table`), reading them with all faults reported
-together (`reading`), and describing them (`describing`). It leaves to others what the values are used for
-and every look at the world: no name is resolved, and no file is opened but one that holds a secret in a variable's
-place. Invariant: a `Settings` that exists is whole and consistent.
+Loading does not resolve hostnames, and opens only the files that `*_FILE` variables name.
 """
 
 from relay.settings.definitions import Origin, Row, Settings, rows

@@ -1,8 +1,7 @@
-"""The one table of settings: each field of `Settings` is a row with its name, form, default and meaning.
+"""The definition of every setting: its type, default and description.
 
-Owns the rows and nothing that happens to them. A field's type is its kind's type, so the table and the
-record cannot differ. Invariant: the variable of a field is `RELAY_` and the field's name in capitals,
-`DATABASE_URL` excepted.
+Each setting is a field of `Settings`. Its environment variable is `RELAY_` followed by the field name in uppercase,
+except for `DATABASE_URL`.
 """
 
 # The calls in the defaults of `Settings` make dataclass fields, as `dataclasses.field` does.
@@ -30,7 +29,7 @@ MIB = 1_048_576
 
 
 class Origin(StrEnum):
-    """Where an effective value came from."""
+    """The source of a setting's effective value. `relay config --json` prints these strings."""
 
     DEFAULT = "default"
     COMMAND_DEFAULT = "default of the command"
@@ -42,11 +41,10 @@ class Origin(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One setting. `default` is text as the environment would hold it, None for "unset"; `unset` says what
-    that means.
+    """The definition of one setting.
 
-    `private_default` is the default while private endpoints are allowed, for the settings that follow that
-    switch.
+    `default` is written as it would be in the environment. If it is None, `unset` describes the behavior without a
+    value. `private_default`, if set, replaces it while private endpoints are allowed.
     """
 
     field: str
@@ -71,244 +69,281 @@ def _field(kind: Kind[Any], default: str | None, private_default: str | None, un
 
 
 def setting(kind: Kind[T], default: str, about: str, *, when_private: str | None = None) -> T:
-    """A setting that always has a value."""
+    """Declare a setting that always has a value."""
     return cast("T", _field(kind, default, when_private, "", about))
 
 
 def optional(kind: Kind[T], unset: str, about: str) -> T | None:
-    """A setting that may be absent; `unset` says what happens then."""
+    """Declare an optional setting. `unset` describes the behavior without it."""
     return cast("T | None", _field(kind, None, None, unset, about))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Settings:
-    """Everything the environment decides. Durations are in the unit of their name; secrets travel as
-    `Secret`."""
+    """All settings. A duration's unit is part of its name, and secrets are wrapped in `Secret`."""
 
     database_url: Secret | None = optional(
         parsers.DATABASE_URL,
         "embedded server",
-        "PostgreSQL 15 or newer. Several hosts with `target_session_attrs=read-write` follow a failover.",
+        (
+            "URL of PostgreSQL 15 or newer. To follow a failover, list several hosts and add "
+            "`target_session_attrs=read-write`."
+        ),
     )
     database_pool: int = setting(
         parsers.whole(6, 1000),
         "9",
-        "Database connections of each process, at most. Those of all workers must fit into the server's "
-        "`max_connections`; the embedded server's follows from them.",
+        (
+            "Maximum database connections per process. The total for all workers must fit within the server's "
+            "`max_connections`. The embedded server is sized automatically."
+        ),
     )
     api_pooler_url: Secret | None = optional(
         parsers.DATABASE_URL,
-        "as DATABASE_URL",
-        "The same database through a pooler in transaction mode (PgBouncer), for the calls to a gateway's API alone.",
+        "uses DATABASE_URL",
+        ("URL of a transaction-mode pooler (PgBouncer) for the same database. Only the gateway's API calls use it."),
     )
-    data_dir: Path = setting(parsers.PATH, ".relay", "Folder of the embedded server and its key; made if missing.")
+    data_dir: Path = setting(
+        parsers.PATH, ".relay", "Directory for the embedded server and its key. Created if missing."
+    )
     secret_keys: tuple[Secret, ...] | None = optional(
         parsers.SECRET_KEYS,
-        "made in the data folder; required with DATABASE_URL",
-        "Fernet keys that encrypt stored secrets, separated by commas, newest first. "
-        "`relay secret-key` prints a new one.",
+        "generated in the data directory; required with DATABASE_URL",
+        (
+            "Comma-separated Fernet keys that encrypt stored secrets, newest first. Generate one with `relay "
+            "secret-key`."
+        ),
     )
 
-    bind: Bind = setting(parsers.BIND, "127.0.0.1:8080", "Where the gateway listens.")
+    bind: Bind = setting(parsers.BIND, "127.0.0.1:8080", "Listen address of the gateway.")
     metrics_bind: Bind = setting(
         parsers.BIND,
         "0.0.0.0:9091",
-        "Where the dispatcher serves its metrics and health (`relay up`: 127.0.0.1:9091).",
+        "Listen address for the dispatcher's metrics and health checks (`relay up` uses 127.0.0.1:9091).",
     )
-    testkit_bind: Bind = setting(parsers.BIND, "127.0.0.1:9099", "Where the testkit receiver listens.")
+    testkit_bind: Bind = setting(parsers.BIND, "127.0.0.1:9099", "Listen address of the testkit receiver.")
     shutdown_delay_secs: float = setting(
         parsers.decimal(0, 600),
         "0",
-        "How long a gateway that was told to stop goes on accepting while `/readyz` says no, so that balancers take it"
-        " out first. Whoever supervises it must wait for that much longer.",
+        (
+            "How long a stopping gateway keeps accepting requests while `/readyz` fails, so that load balancers "
+            "can remove it first. Add this to your supervisor's stop timeout."
+        ),
     )
-    workers: int = setting(parsers.whole(1, 64), "1", "Processes of each of gateway and dispatcher.")
-    tls_cert: Path | None = optional(parsers.PATH, "plain HTTP", "Certificate chain of the gateway, PEM.")
-    tls_key: Path | None = optional(parsers.PATH, "plain HTTP", "Private key of that certificate, PEM.")
+    workers: int = setting(parsers.whole(1, 64), "1", "Number of worker processes per gateway and per dispatcher.")
+    tls_cert: Path | None = optional(parsers.PATH, "plain HTTP", "The gateway's TLS certificate chain (PEM).")
+    tls_key: Path | None = optional(parsers.PATH, "plain HTTP", "The private key of that certificate (PEM).")
     tls_client_ca: Path | None = optional(
         parsers.PATH,
         "no client certificates",
-        "Authorities whose client certificates name a source, PEM.",
+        "Certificate authorities that are trusted to issue client certificates for sources (PEM).",
     )
     trusted_proxies: tuple[Network, ...] = setting(
         parsers.NETWORKS,
         "",
-        "Proxies that end TLS for the gateway: what they say of a client's certificate (`Client-Cert`) is believed.",
+        "TLS-terminating proxies whose `Client-Cert` header the gateway trusts.",
     )
-    console: bool = setting(parsers.BOOLEAN, "true", "Whether the gateway serves the console, at `/console`.")
+    console: bool = setting(parsers.BOOLEAN, "true", "Whether the gateway serves the console at `/console`.")
 
     max_payload_bytes: int = setting(
         parsers.whole(1, 64 * MIB),
         str(MIB),
-        "Largest payload: a larger event is refused with 413, a stored one is not sent.",
+        "Maximum payload size. Larger events are rejected with 413, and larger stored events are not sent.",
     )
-    max_batch_bytes: int = setting(parsers.whole(1, 256 * MIB), str(16 * MIB), "Largest body of a batch of events.")
+    max_batch_bytes: int = setting(parsers.whole(1, 256 * MIB), str(16 * MIB), "Maximum body size of a batch request.")
     idempotency_retention_secs: float = setting(
         parsers.decimal(60, 90 * DAY),
         str(DAY),
-        "How long an idempotency key is remembered, that of a signed request at least 15 minutes.",
+        "How long idempotency keys are kept. Keys of signed requests are kept for at least 15 minutes.",
     )
     journal_quorum: int = setting(
         parsers.whole(1, 9),
         "1",
-        "Servers that must hold an event before its 202, the primary included.",
+        "Number of database servers, including the primary, that must have an event before Relay returns 202.",
     )
     journal_timeout_ms: int = setting(
-        parsers.whole(50, 60_000), "250", "How long an event may wait for its quorum before 503."
+        parsers.whole(50, 60_000), "250", "How long to wait for the quorum before returning 503."
     )
     ready_late_secs: float = setting(
-        parsers.decimal(1, DAY), "60", "How late the oldest due delivery may be before `/readyz` says no."
+        parsers.decimal(1, DAY), "60", "Maximum lag of the oldest due delivery before `/readyz` fails."
     )
 
     allow_private_endpoints: bool = setting(
         parsers.BOOLEAN,
         "false",
-        "The development switch: endpoints may be on private, loopback and link-local addresses.",
+        (
+            "Allow endpoints on private, loopback and link-local addresses. This relaxes SSRF protection, so use "
+            "it only in development."
+        ),
     )
-    require_https: bool = setting(parsers.BOOLEAN, "true", "Whether endpoint urls must be https.", when_private="false")
+    require_https: bool = setting(
+        parsers.BOOLEAN, "true", "Whether endpoint URLs must use HTTPS.", when_private="false"
+    )
     allowed_ports: frozenset[int] | None = setting(
-        parsers.PORTS, "443", "Ports that endpoints may listen on: a list, or `*` for any.", when_private="*"
+        parsers.PORTS, "443", "Ports allowed in endpoint URLs, or `*` for any.", when_private="*"
     )
     egress_allow_cidrs: tuple[Network, ...] = setting(
         parsers.NETWORKS,
         "",
-        "Networks that endpoints may be in although they are not public. A cloud's metadata service inside of one stays"
-        " shut, unless it is named alone (/32, /128).",
+        (
+            "Non-public networks that endpoints may use. A cloud metadata address stays blocked unless you list "
+            "it on its own (/32 or /128)."
+        ),
     )
 
-    claim_batch: int = setting(parsers.whole(1, 5000), "300", "Deliveries that one claim takes, at most.")
+    claim_batch: int = setting(parsers.whole(1, 5000), "300", "Maximum deliveries per claim.")
     poll_secs: float = setting(
-        parsers.decimal(0.05, 60), "1", "How often the dispatcher looks for due work without being told of it."
+        parsers.decimal(0.05, 60), "1", "How often the dispatcher polls for due deliveries when it is not notified."
     )
-    connect_timeout_secs: float = setting(parsers.decimal(0.05, 600), "3", "For name resolution, TCP and TLS together.")
+    connect_timeout_secs: float = setting(parsers.decimal(0.05, 600), "3", "Timeout for DNS, TCP and TLS combined.")
     read_timeout_secs: float = setting(
         parsers.decimal(0.05, 600),
         "5",
-        "Longest silence of an endpoint; one with a longer `timeout_seconds` of its own may be silent for that long.",
+        ("Maximum time without data from an endpoint. An endpoint's own `timeout_seconds` applies if it is longer."),
     )
     total_timeout_secs: float = setting(
-        parsers.decimal(0.05, 600), "10", "For a whole attempt, where the endpoint names no other."
+        parsers.decimal(0.05, 600), "10", "Timeout for a whole attempt, unless the endpoint sets its own."
     )
     lease_secs: float = setting(
-        parsers.decimal(1, 3600), "60", "How long a dispatcher owns a delivery that it claimed."
+        parsers.decimal(1, 3600), "60", "How long a dispatcher holds a claimed delivery before another can take it."
     )
     response_cap_bytes: int = setting(
-        parsers.whole(1, 16 * MIB), "65536", "How much of a response is read; then the connection is dropped."
+        parsers.whole(1, 16 * MIB), "65536", "Maximum response bytes to read before closing the connection."
     )
     global_concurrency: int = setting(
-        parsers.whole(2, 10_000), "512", "Requests in flight in one dispatcher process, at most."
+        parsers.whole(2, 10_000), "512", "Maximum concurrent requests per dispatcher process."
     )
     endpoint_concurrency: int = setting(
         parsers.whole(1, 5000),
         "32",
-        "Requests in flight to one endpoint that names no other, per dispatcher process.",
+        "Maximum concurrent requests per endpoint and dispatcher process, unless the endpoint sets its own.",
     )
 
-    retry_max_attempts: int = setting(parsers.whole(1, 1000), "12", "Attempts per generation.")
-    retry_base_secs: float = setting(
-        parsers.decimal(0.001, DAY), "2", "Delay before the first retry; it doubles from there."
+    retry_max_attempts: int = setting(
+        parsers.whole(1, 1000), "12", "Maximum attempts per delivery. A re-drive resets the count."
     )
-    retry_max_secs: float = setting(parsers.decimal(0.001, 7 * DAY), "300", "Longest delay.")
+    retry_base_secs: float = setting(
+        parsers.decimal(0.001, DAY), "2", "Delay before the first retry. It doubles with each retry."
+    )
+    retry_max_secs: float = setting(parsers.decimal(0.001, 7 * DAY), "300", "Maximum delay between retries.")
     retry_window_secs: float = setting(
         parsers.decimal(0.001, 90 * DAY),
         "1800",
-        "How long after a generation's first attempt retries are made.",
+        "How long to keep retrying after the first attempt. A re-drive restarts the window.",
     )
-    retry_jitter: float = setting(parsers.decimal(0, 1), "0.2", "Share of a delay that chance adds or takes away.")
-    breaker: bool = setting(parsers.BOOLEAN, "true", "Whether an endpoint that fails repeatedly is left alone.")
-    breaker_threshold: int = setting(parsers.whole(1, 1000), "5", "Consecutive failures that open a breaker.")
+    retry_jitter: float = setting(
+        parsers.decimal(0, 1), "0.2", "Fraction by which each retry delay is randomly lengthened or shortened."
+    )
+    breaker: bool = setting(
+        parsers.BOOLEAN, "true", "Whether a circuit breaker pauses sends to an endpoint that keeps failing."
+    )
+    breaker_threshold: int = setting(parsers.whole(1, 1000), "5", "Consecutive failures that open the circuit breaker.")
     breaker_cooldown_secs: float = setting(
-        parsers.decimal(0.05, DAY), "30", "First wait before a probe; it doubles per trip."
+        parsers.decimal(0.05, DAY),
+        "30",
+        "Time before an open circuit breaker sends a probe. It doubles after each failed probe.",
     )
-    breaker_max_cooldown_secs: float = setting(parsers.decimal(0.05, DAY), "300", "Longest wait before a probe.")
+    breaker_max_cooldown_secs: float = setting(parsers.decimal(0.05, DAY), "300", "Maximum time before a probe.")
     receipt_deadline_secs: float = setting(
         parsers.decimal(1, 7 * DAY),
         "300",
-        "How long an explicit ack may take after the 2xx before the delivery is sent again.",
+        "How long to wait for an explicit ack after a 2xx before sending the delivery again.",
     )
     secret_overlap_secs: float = setting(
-        parsers.decimal(0, 90 * DAY), str(DAY), "How long both secrets sign after a rotation."
+        parsers.decimal(0, 90 * DAY), str(DAY), "How long the old secret keeps signing after a rotation."
     )
 
     heartbeat_secs: float = setting(
         parsers.decimal(0.1, 15),
         "5",
-        "How often a dispatcher reports (`/readyz` misses it after 30 s), and a gateway compares clocks.",
+        (
+            "Interval between dispatcher heartbeats and between gateway clock checks. `/readyz` treats a "
+            "dispatcher as missing after 30 s."
+        ),
     )
     retain_delivered_days: int = setting(
         parsers.whole(1, 3650),
         "30",
-        "Days that events are kept, with receipts and deliveries, once everybody they were owed to has them.",
+        "Days to keep fully delivered events, with their receipts and deliveries.",
     )
     retain_dead_days: int = setting(
         parsers.whole(1, 3650),
         "90",
-        "Days that a dead letter waits for a person; then its receipt closes as `expired`.",
+        "Days to keep dead letters. After that, their receipts close as `expired`.",
     )
-    retain_attempts_days: int = setting(parsers.whole(1, 3650), "30", "Days that attempts are kept, by the day.")
+    retain_attempts_days: int = setting(
+        parsers.whole(1, 3650), "30", "Days to keep attempts. They are deleted one day at a time."
+    )
 
     broker_url: Secret | None = optional(
         parsers.BROKER_URL,
         "no broker",
-        "Redis or Valkey 7 or newer that carries the ids of due deliveries to a fleet of dispatchers; it holds nothing"
-        " that may not be lost.",
+        (
+            "URL of Redis or Valkey 7 or newer, used to distribute due deliveries among dispatchers. Losing its "
+            "data is safe."
+        ),
     )
     broker_sweep_secs: float = setting(
         parsers.decimal(1, 3600),
         "15",
-        "After how long a due delivery is announced to the broker again, and after how long without a word from it a"
-        " dispatcher looks by itself.",
+        (
+            "Time after which a due delivery is announced again, and after which a dispatcher polls if the broker "
+            "is silent."
+        ),
     )
     telegram_url: str = setting(
         parsers.BASE_URL,
         "https://api.telegram.org",
-        "Base address of Telegram's Bot API. The rules for endpoint urls hold for it as well.",
+        "Base URL of the Telegram Bot API. The rules for endpoint URLs apply to it.",
     )
     discord_url: str = setting(
         parsers.BASE_URL,
         "https://discord.com/api",
-        "Base address of Discord's API. The rules for endpoint urls hold for it as well.",
+        "Base URL of the Discord API. The rules for endpoint URLs apply to it.",
     )
 
     log_format: LogFormat | None = optional(
         parsers.choice(LogFormat),
-        "json when stderr is a pipe, text on a terminal",
-        "How log lines are written.",
+        "text if stderr is a terminal, otherwise json",
+        "Log format.",
     )
     log_level: LogLevel = setting(
-        parsers.choice(LogLevel), "info", "Least important lines written; `info` has one for how each attempt ended."
+        parsers.choice(LogLevel), "info", "Minimum log level. `info` logs one line per attempt."
     )
     metric_consumers: int = setting(
-        parsers.whole(1, 100_000), "1000", "Consumers with metric series of their own; the rest share `other`."
+        parsers.whole(1, 100_000),
+        "1000",
+        "Maximum endpoints with their own metric series. The rest share the label `other`.",
     )
     otlp_endpoint: str | None = optional(
         parsers.BASE_URL,
         "no traces",
-        "OpenTelemetry collector that spans are sent to (OTLP over HTTP); `/v1/traces` is added where it is not there.",
+        "URL of an OpenTelemetry collector (OTLP over HTTP). `/v1/traces` is appended if missing.",
     )
 
-    url: str = setting(parsers.BASE_URL, "http://127.0.0.1:8080", "Gateway that the client commands talk to.")
-    api_key: Secret | None = optional(parsers.SECRET, "anonymous", "Key that the client commands present.")
+    url: str = setting(parsers.BASE_URL, "http://127.0.0.1:8080", "Gateway URL for CLI commands.")
+    api_key: Secret | None = optional(parsers.SECRET, "anonymous", "API key for CLI commands.")
     testkit_secret: Secret | None = optional(
-        parsers.SECRET, "none until `POST /secret`", "Secret by which the testkit receiver verifies."
+        parsers.SECRET, "none until `POST /secret`", "Secret that the testkit receiver uses to verify signatures."
     )
     testkit_secrets_file: Path | None = optional(
         parsers.PATH,
-        "in memory alone",
-        "Where the testkit receiver keeps what `POST /secret` taught it (`relay up`: `receiver-secrets` in the data"
-        " folder).",
+        "kept in memory",
+        (
+            "File in which the testkit receiver saves secrets from `POST /secret` (`relay up` uses "
+            "`receiver-secrets` in the data directory)."
+        ),
     )
 
     origins: Mapping[str, Origin] = field(repr=False, compare=False)
 
     def origin(self, name: str) -> Origin:
-        """Where the value of the variable `name` came from. Raises `KeyError` for a name that is no
-        setting."""
+        """Return the source of a variable's value. Raises `KeyError` if it is not a setting."""
         return self.origins[name]
 
     @property
     def retry(self) -> RetryPolicy:
-        """The policy of endpoints that name none of their own."""
+        """The default retry policy for endpoints."""
         return RetryPolicy(
             max_attempts=self.retry_max_attempts,
             base_seconds=self.retry_base_secs,
@@ -319,7 +354,7 @@ class Settings:
 
     @property
     def breaker_policy(self) -> BreakerPolicy | None:
-        """When an endpoint is left alone, and for how long; None for never."""
+        """The circuit breaker policy, or None if the breaker is disabled."""
         if not self.breaker:
             return None
         return BreakerPolicy(
@@ -330,13 +365,12 @@ class Settings:
 
 
 def variable(field_name: str) -> str:
-    """The environment variable of a field."""
     return "DATABASE_URL" if field_name == "database_url" else f"RELAY_{field_name.upper()}"
 
 
 @cache
 def rows() -> tuple[Row, ...]:
-    """Every setting, in the order of the documentation."""
+    """Return every setting's definition, in documentation order."""
     return tuple(
         Row(field=column.name, name=variable(column.name), **column.metadata)
         for column in fields(Settings)

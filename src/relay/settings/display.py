@@ -1,8 +1,4 @@
-"""Settings as people read them: effective values for `relay config`, and the reference table of the
-documentation.
-
-Owns the words around a setting, not the setting. Invariant: nothing here returns a byte of a secret.
-"""
+"""Format settings for `relay config` and the documentation. Secrets are always masked."""
 
 from __future__ import annotations
 
@@ -14,8 +10,7 @@ from relay.settings.parsers import STARS
 
 @dataclass(frozen=True, slots=True)
 class Effective:
-    """One line of `relay config`: `value` is empty where the setting is unset, and stars where it is
-    secret."""
+    """One row of `relay config`. `value` is empty if the setting is unset, and masked if it is secret."""
 
     name: str
     value: str
@@ -24,7 +19,7 @@ class Effective:
 
 
 def effective(settings: Settings) -> tuple[Effective, ...]:
-    """Every setting as it is in force, in the order of the documentation."""
+    """Return the effective value of every setting, in documentation order."""
     return tuple(
         Effective(row.name, _show(row, getattr(settings, row.field)), settings.origin(row.name), row.about)
         for row in rows()
@@ -41,19 +36,19 @@ _SECTIONS = {
     "DATABASE_URL": "Database",
     "RELAY_BIND": "Listening",
     "RELAY_MAX_PAYLOAD_BYTES": "Accepting events",
-    "RELAY_ALLOW_PRIVATE_ENDPOINTS": "Where endpoints may be",
+    "RELAY_ALLOW_PRIVATE_ENDPOINTS": "Endpoint addresses (SSRF protection)",
     "RELAY_CLAIM_BATCH": "Sending",
-    "RELAY_RETRY_MAX_ATTEMPTS": "Retries, breaker, acks",
-    "RELAY_HEARTBEAT_SECS": "Housekeeping",
+    "RELAY_RETRY_MAX_ATTEMPTS": "Retries, circuit breaker and acks",
+    "RELAY_HEARTBEAT_SECS": "Heartbeat and retention",
     "RELAY_BROKER_URL": "Broker and chat services",
-    "RELAY_LOG_FORMAT": "Logs, metrics, traces",
+    "RELAY_LOG_FORMAT": "Logs, metrics and traces",
     "RELAY_URL": "Client commands and the testkit",
 }
-"""Headings of the reference, by the first setting under each."""
+"""Section headings, keyed by the first setting in each section."""
 
 
 def reference() -> str:
-    """The settings as Markdown tables, for `docs/settings.md`."""
+    """Return the settings as Markdown tables for the documentation."""
     lines: list[str] = []
     for row in rows():
         if row.name in _SECTIONS:
@@ -61,7 +56,7 @@ def reference() -> str:
                 "",
                 f"### {_SECTIONS[row.name]}",
                 "",
-                "| setting | default | form | meaning |",
+                "| setting | default | format | description |",
                 "|---|---|---|---|",
             ]
         lines.append(f"| `{row.name}` | {_default(row)} | {_form(row)} | {row.about} |")

@@ -1,10 +1,11 @@
-"""From the environment to `Settings`: layers, parsing, and the checks that look at several settings at once.
+"""Load and validate settings.
 
-Owns what is a fault and its words. The layers, strongest first: what the command line says, the environment,
-the command's own defaults, the table. A variable that is set to nothing counts as unset, since that is what
-a compose file makes of a missing one. A secret may stand in a file that a variable names, `RELAY_API_KEY_FILE`,
-which is how containers and systemd hand them over. Invariant: either a whole `Settings` comes back, or one error that
-names every fault; a check over several settings is left out only where one of them is itself at fault.
+The order of precedence is the command line, the environment, the command's defaults and then the global defaults. An
+empty variable counts as unset, because Docker Compose turns missing variables into empty ones. A secret can also be
+read from a file, as with `RELAY_API_KEY_FILE`.
+
+Loading either returns complete settings or raises one error that lists every problem. A cross-setting check is skipped
+only if one of its settings is itself invalid.
 """
 
 from __future__ import annotations
@@ -22,30 +23,30 @@ from relay.settings import parsers
 from relay.settings.definitions import DAY, Origin, Row, Settings, rows, variable
 
 LEASE_MARGIN_SECS = 5.0
-"""By how much a lease outlives the longest attempt made under it."""
+"""Minimum time by which a lease must outlast the longest attempt."""
 
 _LEAST_POOL_OF_FLEET = 7
-"""Connections of a process that takes part in a fleet: one more than without."""
+"""Publishing to the broker needs one extra database connection."""
 
 _WIDEST_PREFIX = {4: 8, 6: 7}
-"""Of networks that somebody may own: 10.0.0.0/8 and fc00::/7."""
+"""The shortest prefixes of private networks: 10.0.0.0/8 and fc00::/7."""
 
 _PREFIX = "RELAY_"
 _BY_NAME = {row.name: row for row in rows()}
 _BY_FILE = {f"{row.name}_FILE": row for row in rows() if row.kind.secret}
-"""The secrets by the variables that name a file with one."""
+"""The secret settings, keyed by their `*_FILE` variables."""
 
 _SWITCH = "RELAY_ALLOW_PRIVATE_ENDPOINTS"
 _SWITCHED = re.compile(r"_(?:ENABLED?|DISABLED?|ON|OFF|ACTIVE)$")
 _MOST_MEANT = 4
-_LIST = "unset it; `relay config` lists the settings"
+_LIST = "unset it, or run `relay config` to list the settings"
 _INJECTED = ("RELAY_SERVICE_", "RELAY_PORT")
-"""Kubernetes sets these in every pod beside a service named `relay`."""
+"""Kubernetes sets these in every pod if the namespace has a service named `relay`."""
 
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """One thing wrong with one variable, and what to do about it. Holds no secret."""
+    """A problem with one variable and how to fix it. It never contains a secret."""
 
     name: str
     detail: str
@@ -55,7 +56,7 @@ class Fault:
 
 
 class SettingsError(ValueError):
-    """All faults of an environment at once; its text has one line for each."""
+    """The settings are invalid. The message has one line per problem."""
 
     def __init__(self, faults: tuple[Fault, ...]) -> None:
         self.faults = faults
@@ -64,7 +65,7 @@ class SettingsError(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class _Check:
-    """A rule over several fields. `says` is told the settings that break it and names what to change."""
+    """A rule that involves several settings. `message` describes a violation, following the first field's name."""
 
     fields: tuple[str, ...]
     holds: Callable[[Settings], bool]
@@ -76,13 +77,13 @@ def _shown(settings: Settings, field: str) -> str:
 
 
 def _at_most(lesser: str, greater: str) -> _Check:
-    """The first of two fields with the same unit is at most the second."""
+    """Return a check that one setting does not exceed another with the same unit."""
     return _Check(
         (lesser, greater),
         lambda s: bool(getattr(s, lesser) <= getattr(s, greater)),
         lambda s: (
-            f"is {parsers.number(getattr(s, lesser))}, more than {_shown(s, greater)}: "
-            f"lower the first or raise the second"
+            f"is {parsers.number(getattr(s, lesser))}, which exceeds {_shown(s, greater)}: lower the first or "
+            "raise the second"
         ),
     )
 
@@ -93,14 +94,14 @@ _CHECKS = (
         lambda s: s.lease_secs >= s.total_timeout_secs + LEASE_MARGIN_SECS,
         lambda s: (
             f"is {parsers.number(s.lease_secs)}, too short for {_shown(s, 'total_timeout_secs')}: an attempt "
-            f"could outlive its lease and be made twice; set it to at least "
+            "could outlive its lease and be sent twice; set it to at least "
             f"{parsers.number(s.total_timeout_secs + LEASE_MARGIN_SECS)}"
         ),
     ),
     _Check(
         ("api_pooler_url", "database_url"),
         lambda s: s.api_pooler_url is None or s.database_url is not None,
-        lambda _: "leads to a pooler before the database of DATABASE_URL: set that too, or unset this",
+        lambda _: "requires DATABASE_URL: set both, or unset it",
     ),
     _at_most("connect_timeout_secs", "total_timeout_secs"),
     _at_most("read_timeout_secs", "total_timeout_secs"),
@@ -109,7 +110,7 @@ _CHECKS = (
         lambda s: s.endpoint_concurrency * 2 <= s.global_concurrency,
         lambda s: (
             f"is {s.endpoint_concurrency}, more than half of {_shown(s, 'global_concurrency')}: one endpoint "
-            f"could own the dispatcher; set it to at most {s.global_concurrency // 2} or raise the other"
+            f"could starve the others; set it to at most {s.global_concurrency // 2} or raise the global limit"
         ),
     ),
     _at_most("max_payload_bytes", "max_batch_bytes"),
@@ -118,16 +119,16 @@ _CHECKS = (
         ("retry_window_secs", "retry_base_secs"),
         lambda s: s.retry_base_secs <= s.retry_window_secs,
         lambda s: (
-            f"is {parsers.number(s.retry_window_secs)}, shorter than the first delay, {_shown(s, 'retry_base_secs')}: "
-            "nothing would ever be tried again; raise the first or lower the second"
+            f"is {parsers.number(s.retry_window_secs)}, shorter than the first delay, "
+            f"{_shown(s, 'retry_base_secs')}: nothing would be retried; raise the first or lower the second"
         ),
     ),
     _Check(
         ("database_pool", "broker_url"),
         lambda s: s.broker_url is None or s.database_pool >= _LEAST_POOL_OF_FLEET,
         lambda s: (
-            f"is {s.database_pool}, and whoever may announce to RELAY_BROKER_URL needs a connection of its own: set it"
-            f" to at least {_LEAST_POOL_OF_FLEET}"
+            f"is {s.database_pool}, but RELAY_BROKER_URL requires an extra connection: set it to at least "
+            f"{_LEAST_POOL_OF_FLEET}"
         ),
     ),
     _at_most("breaker_cooldown_secs", "breaker_max_cooldown_secs"),
@@ -143,26 +144,27 @@ _CHECKS = (
         ("retain_attempts_days", "retry_window_secs"),
         lambda s: s.retry_window_secs <= s.retain_attempts_days * DAY,
         lambda s: (
-            f"is {s.retain_attempts_days}, shorter than deliveries are retried ({_shown(s, 'retry_window_secs')}):"
-            f" attempts would go while more are made; set it to at least {math.ceil(s.retry_window_secs / DAY)}"
+            f"is {s.retain_attempts_days}, shorter than the retry window ({_shown(s, 'retry_window_secs')}): "
+            "attempts would be deleted during retries; set it to at least "
+            f"{math.ceil(s.retry_window_secs / DAY)}"
         ),
     ),
     _Check(
         ("tls_cert", "tls_key"),
         lambda s: (s.tls_cert is None) == (s.tls_key is None),
-        lambda _: "and RELAY_TLS_KEY belong together: set both or neither",
+        lambda _: "and RELAY_TLS_KEY must be used together: set both or neither",
     ),
     _Check(
         ("tls_client_ca", "tls_cert"),
         lambda s: s.tls_client_ca is None or s.tls_cert is not None,
-        lambda _: "needs TLS: set RELAY_TLS_CERT and RELAY_TLS_KEY too",
+        lambda _: "requires TLS: also set RELAY_TLS_CERT and RELAY_TLS_KEY",
     ),
 )
 
 
 @dataclass(frozen=True, slots=True)
 class _Layers:
-    """The texts that may decide a setting, with the blank ones taken out."""
+    """The sources of raw setting values, with blank values removed."""
 
     command_line: Mapping[str, str]
     environ: Mapping[str, str]
@@ -170,7 +172,7 @@ class _Layers:
     command_defaults: Mapping[str, str]
 
     def find(self, row: Row) -> tuple[str | None, Origin]:
-        """The text that decides this setting (None: unset) and where it stands."""
+        """Return a setting's raw value (None if unset) and its source."""
         for layer, origin in (
             (self.command_line, Origin.COMMAND_LINE),
             (self.environ, Origin.ENVIRONMENT),
@@ -184,7 +186,7 @@ class _Layers:
         return (row.private_default if self._private() else row.default), Origin.FOLLOWS
 
     def _private(self) -> bool:
-        """Whether private endpoints are allowed; a fault in the switch itself is reported at the switch."""
+        """Return whether private endpoints are allowed. An invalid value is reported separately."""
         text, _ = self.find(_BY_NAME[_SWITCH])
         try:
             return parsers.BOOLEAN.parse(text or "false")
@@ -199,9 +201,11 @@ def read(
     command_line: Mapping[str, str] = MappingProxyType({}),
     text_of: Callable[[Path], str] = Path.read_text,
 ) -> Settings:
-    """Read every setting. `command_defaults` replace the table's defaults, `command_line` beats the
-    environment; both are texts under the variables' names. `text_of` reads a file that holds a secret. Raises
-    `SettingsError` with all faults."""
+    """Load all settings, or raise `SettingsError` with every problem.
+
+    `command_defaults` overrides the global defaults, and `command_line` overrides the environment. Both map variable
+    names to raw values. `read_text` reads secret files.
+    """
     texts = _set(environ)
     files, faults = _files(texts, text_of)
     layers = _Layers(_set(command_line), texts, files, _set(command_defaults))
@@ -229,32 +233,34 @@ def read(
 
 
 def check_database(settings: Settings) -> None:
-    """For commands that open a database: an outside one needs keys from outside, or no two machines could
-    read the same secrets. Raises `SettingsError`."""
+    """Raise `SettingsError` if an external database is configured without encryption keys.
+
+    Each machine would otherwise generate its own key and be unable to read the others' secrets.
+    """
     if settings.database_url is not None and settings.secret_keys is None:
         raise SettingsError(
-            (Fault("RELAY_SECRET_KEYS", "is required with DATABASE_URL: `relay secret-key` prints one"),)
+            (Fault("RELAY_SECRET_KEYS", "is required with DATABASE_URL: generate a key with `relay secret-key`"),)
         )
 
 
 def cautions(settings: Settings) -> tuple[str, ...]:
-    """What is set as somebody may want it and hardly ever should, a sentence each."""
+    """Return a warning for each setting that is valid but probably unsafe."""
     told = []
     if wide := _wide(settings.egress_allow_cidrs):
         told.append(
-            f"RELAY_EGRESS_ALLOW_CIDRS opens {wide}, in which nearly every private address lies: whoever may"
-            " write an endpoint reaches all of this network; name the networks of the receivers"
+            f"RELAY_EGRESS_ALLOW_CIDRS allows {wide}, which covers most private addresses: anyone who can "
+            "create an endpoint can reach your internal network; list only your receivers' networks"
         )
     if wide := _wide(settings.trusted_proxies):
         told.append(
-            f"RELAY_TRUSTED_PROXIES names {wide}: whoever is in there can show any certificate as its own;"
-            " name the addresses of the proxies"
+            f"RELAY_TRUSTED_PROXIES includes {wide}: any client in that range can claim any certificate; list "
+            "only your proxies' addresses"
         )
     return tuple(told)
 
 
 def _wide(networks: Iterable[parsers.Network]) -> str:
-    """Those that are wider than any that somebody may own, separated by commas."""
+    """Return a comma-separated list of the networks that are larger than any private range."""
     return ", ".join(str(each) for each in networks if each.prefixlen < _WIDEST_PREFIX[each.version])
 
 
@@ -263,9 +269,9 @@ def _set(texts: Mapping[str, str]) -> dict[str, str]:
 
 
 def _files(environ: Mapping[str, str], text_of: Callable[[Path], str]) -> tuple[dict[str, str], list[Fault]]:
-    """The secrets that stand in files, by the names of their settings, and what is wrong with those files.
+    """Return the secrets read from files, by setting name, and any problems with those files.
 
-    A file without a secret in it is a fault and no unset secret: whoever names one means that there is one.
+    An empty file is an error, because naming a file implies that it holds a secret.
     """
     found: dict[str, str] = {}
     faults: list[Fault] = []
@@ -273,17 +279,17 @@ def _files(environ: Mapping[str, str], text_of: Callable[[Path], str]) -> tuple[
         if name not in environ:
             continue
         if row.name in environ:
-            faults.append(Fault(name, f"and {row.name} say the same: unset one of them"))
+            faults.append(Fault(name, f"and {row.name} are both set: unset one of them"))
             continue
         try:
             found |= _set({row.name: text_of(Path(environ[name]))})
         except OSError as wrong:
             faults.append(Fault(name, f"names a file that cannot be read: {environ[name]}: {wrong.strerror}"))
         except ValueError:
-            faults.append(Fault(name, f"names a file that is no text: {environ[name]}"))
+            faults.append(Fault(name, f"names a file that is not text: {environ[name]}"))
         else:
             if row.name not in found:
-                faults.append(Fault(name, f"names a file with nothing in it: {environ[name]}"))
+                faults.append(Fault(name, f"names an empty file: {environ[name]}"))
     return found, faults
 
 
@@ -293,16 +299,19 @@ def _is_unknown(name: str) -> bool:
 
 
 def _unknown(name: str) -> Fault:
-    """The prefix is left out of the comparison: all names share it, and it would make any two alike."""
+    """Report an unknown variable with suggestions. The shared prefix is ignored, or all names would look alike."""
     known = {known.removeprefix(_PREFIX): known for known in _BY_NAME}
     nearest = _nearest(name.removeprefix(_PREFIX), known)
     meant = " or ".join(filter(None, (", ".join(nearest[:-1]), *nearest[-1:])))
-    return Fault(name, f"is no setting: did you mean {meant}?" if nearest else f"is no setting: {_LIST}")
+    return Fault(name, f"is not a setting: did you mean {meant}?" if nearest else f"is not a setting: {_LIST}")
 
 
 def _nearest(text: str, known: Mapping[str, str]) -> list[str]:
-    """Whose name may have been meant, both without the prefix: a switch written with what switches often end in, or
-    names of which only the first word is missing, or that go on behind it; else the one that is spelt most alike."""
+    """Suggest settings for an unknown name, given without its prefix.
+
+    In order, this tries a boolean setting with a suffix such as `_ENABLED`, names with one more leading word, names
+    that start with the text, and finally the closest spelling.
+    """
     switch = known.get(_SWITCHED.sub("", text), "")
     if switch and _BY_NAME[switch].kind is parsers.BOOLEAN:
         return [switch]
@@ -318,5 +327,5 @@ def _nearest(text: str, known: Mapping[str, str]) -> list[str]:
 def _malformed(row: Row, text: str, wrong: ValueError) -> Fault:
     if row.kind.secret or not row.kind.quotable or "@" in text:
         return Fault(row.name, f"must be {row.kind.wants}; its value is not shown here")
-    item = f", and {wrong.item!r} in it is none" if isinstance(wrong, parsers.WrongItem) and wrong.item != text else ""
+    item = f", and {wrong.item!r} is invalid" if isinstance(wrong, parsers.WrongItem) and wrong.item != text else ""
     return Fault(row.name, f"is {text!r}: it must be {row.kind.wants}{item}")

@@ -1,9 +1,7 @@
-"""What the text of a setting may look like: one `Kind` for each form, with its parser and its way back to
-text.
+"""Parsers and formatters for each type of setting.
 
-Owns the forms and the words that describe them. A parser raises `ValueError` for a text that it does not
-take; what the person reads is the kind's `wants`, never the exception, so a secret cannot leak through a
-fault. Invariant: for every kind that is not secret, `parse(show(value)) == value`.
+A parser raises `ValueError` for invalid text. Users see the type's `expected` description and never the exception,
+which could contain a secret. For every type that is not secret, `parse(show(value)) == value`.
 """
 
 from __future__ import annotations
@@ -38,8 +36,10 @@ _PASSWORD = re.compile(r"(?s)^([^:/?#]+://[^:/?#]*:).*(?=@)")
 
 @dataclass(frozen=True, slots=True)
 class Kind(Generic[T]):
-    """One form of setting. `wants` completes the sentence "must be …"; `secret` values are shown by `show`
-    alone. A text that is refused is quoted only where it is `quotable`: a secret may stand in it by mistake.
+    """A type of setting, with its parser and formatter.
+
+    `expected` completes the sentence "must be ...". A `secret` value is displayed only through `show`. Invalid text is
+    quoted in errors only if the type is `quotable`, because it may contain a secret by mistake.
     """
 
     wants: str
@@ -50,7 +50,7 @@ class Kind(Generic[T]):
 
 
 class WrongItem(ValueError):
-    """What is wrong with a list is this item of it."""
+    """One item in a list is invalid."""
 
     def __init__(self, item: str) -> None:
         super().__init__(item)
@@ -58,14 +58,14 @@ class WrongItem(ValueError):
 
 
 class LogFormat(StrEnum):
-    """How log lines are written."""
+    """The format of log output."""
 
     JSON = "json"
     TEXT = "text"
 
 
 class LogLevel(StrEnum):
-    """The least important lines that are still written."""
+    """The minimum level of log output."""
 
     DEBUG = "debug"
     INFO = "info"
@@ -75,8 +75,7 @@ class LogLevel(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Bind:
-    """An address to listen on. `host` is a name or an IP literal without brackets; port 0 takes any free
-    port."""
+    """An address to listen on. `host` is a hostname or an IP address without brackets. Port 0 picks a free port."""
 
     host: str
     port: int
@@ -86,7 +85,7 @@ class Bind:
 
     @property
     def is_loopback(self) -> bool:
-        """Whether only this machine can connect. A name other than `localhost` counts as open."""
+        """Whether only this machine can connect. Hostnames other than `localhost` are assumed to be reachable."""
         try:
             return ip_address(self.host).is_loopback
         except ValueError:
@@ -100,12 +99,12 @@ def _bounded(text: str, form: re.Pattern[str], low: float, high: float) -> float
 
 
 def whole(low: int, high: int) -> Kind[int]:
-    """A whole number, both ends included."""
-    return Kind(f"a whole number from {low} to {high}", lambda text: int(_bounded(text, _WHOLE, low, high)))
+    """Return the type for an integer in an inclusive range."""
+    return Kind(f"an integer from {low} to {high}", lambda text: int(_bounded(text, _WHOLE, low, high)))
 
 
 def decimal(low: float, high: float) -> Kind[float]:
-    """A number that may have decimals, both ends included."""
+    """Return the type for a decimal number in an inclusive range."""
     return Kind(
         f"a number from {number(low)} to {number(high)}",
         lambda text: _bounded(text, _DECIMAL, low, high),
@@ -114,7 +113,7 @@ def decimal(low: float, high: float) -> Kind[float]:
 
 
 def number(value: float) -> str:
-    """The number as a person writes it: 2 and not 2.0, never an exponent."""
+    """Format a number without trailing zeros or an exponent."""
     return f"{value:.9f}".rstrip("0").rstrip(".")
 
 
@@ -131,7 +130,7 @@ BOOLEAN: Kind[bool] = Kind("true or false (also 1/0, yes/no, on/off)", _boolean,
 
 
 def choice(members: type[E]) -> Kind[E]:
-    """One of the enum's values, in any case."""
+    """Return the type for one of an enum's values, ignoring case."""
     names = [member.value for member in members]
     return Kind(
         f"{', '.join(names[:-1])} or {names[-1]}",
@@ -141,8 +140,7 @@ def choice(members: type[E]) -> Kind[E]:
 
 
 def _host(text: str) -> str:
-    """A name or an IPv4 literal. What ends in a number must be a whole IPv4 address: two readers take
-    `127.1` or `0177.0.0.1` for different things."""
+    """Validate a hostname or IPv4 address. Short and octal forms such as `127.1` are ambiguous, so they fail."""
     if len(text) > 253 or not _HOST.fullmatch(text):
         raise ValueError
     if text.rsplit(".", 1)[-1].isdigit():
@@ -166,7 +164,7 @@ def _items(text: str) -> list[str]:
 
 
 def _each(text: str, parse: Callable[[str], T]) -> tuple[T, ...]:
-    """Every item of a list, read by itself. Raises `WrongItem` for the first that cannot be."""
+    """Parse a comma-separated list. Raises `InvalidItem` for the first invalid item."""
     read = []
     for item in _items(text):
         try:
@@ -186,13 +184,13 @@ def _ports(text: str) -> frozenset[int] | None:
 
 
 PORTS: Kind[frozenset[int] | None] = Kind(
-    "ports separated by commas, or *",
+    "comma-separated ports, or *",
     _ports,
     lambda ports: "*" if ports is None else ",".join(str(port) for port in sorted(ports)),
 )
 
 NETWORKS: Kind[tuple[Network, ...]] = Kind(
-    "networks in CIDR form separated by commas, without host bits (10.1.0.0/16, fd00::/8)",
+    "comma-separated CIDR networks without host bits (10.1.0.0/16, fd00::/8)",
     lambda text: _each(text, ip_network),
     lambda networks: ",".join(str(network) for network in networks),
 )
@@ -201,18 +199,18 @@ NETWORKS: Kind[tuple[Network, ...]] = Kind(
 def _path(text: str) -> Path:
     try:
         return Path(text).expanduser()
-    except RuntimeError as fault:  # ~somebody, who has no home here
+    except RuntimeError as fault:  # The path starts with ~user for an unknown user.
         raise ValueError from fault
 
 
 PATH: Kind[Path] = Kind("a path", _path)
 
 
-_ENCODED = "with valid hosts and ports, and anything special in its password percent-encoded (@ as %40, / as %2F)"
+_ENCODED = "with valid hosts and ports, and special characters in its password percent-encoded (@ as %40, / as %2F)"
 
 
 def _parted(text: str, schemes: tuple[str, ...]) -> SplitResult:
-    """The parts of a url. Where an `@` stands that ends no credentials, a password was cut in two."""
+    """Split a URL. A stray `@` is rejected, because it means that a password was not percent-encoded."""
     if re.search(r"[\s\x00-\x1f\x7f\\]", text):
         raise ValueError
     parts = urlsplit(text)
@@ -237,12 +235,12 @@ def _base_url(text: str) -> str:
 
 
 BASE_URL: Kind[str] = Kind(
-    "an http:// or https:// url without credentials, query or fragment", _base_url, quotable=False
+    "an http:// or https:// URL without credentials, query or fragment", _base_url, quotable=False
 )
 
 
 def mask(url: str) -> str:
-    """The url with its password, and every query value that names a credential, as stars."""
+    """Mask a URL's password and any query parameters that look like credentials."""
     return _SECRET_PARAMETER.sub(rf"\1{STARS}", _PASSWORD.sub(rf"\1{STARS}", url))
 
 
@@ -251,10 +249,10 @@ _SESSIONS = frozenset({"any", "primary", "standby", "prefer-standby", "read-writ
 
 
 def _database_url(text: str) -> Secret:
-    """One host or several (`host1:5432,host2:5432`), in the url or as its parameters, as the driver reads them.
+    """Validate a PostgreSQL URL with one or more hosts, given in the authority or as parameters.
 
-    Everything that the driver would stumble over is found here: its own words may quote what it took for a port. An @
-    where there is no name of a database is the end of a password with a ? in it.
+    This catches everything that the driver would reject, because the driver's errors can quote part of a password. An @
+    in the query of a URL without a database name indicates a password with an unencoded question mark.
     """
     authority = authority_of(text)
     if authority is not None and authority.behind.startswith("?") and "@" in authority.behind:
@@ -278,7 +276,7 @@ def _database_url(text: str) -> Secret:
 
 
 def _database_host(text: str) -> None:
-    """A folder of a socket, or a host with or without its port."""
+    """Validate a Unix socket directory, or a host with an optional port."""
     if text.startswith("/"):
         return
     if text.startswith("["):
@@ -296,14 +294,14 @@ def _database_host(text: str) -> None:
 
 
 DATABASE_URL: Kind[Secret] = Kind(
-    f"a postgresql:// url, {_ENCODED}", _database_url, lambda value: mask(value.expose()), secret=True
+    f"a postgresql:// URL {_ENCODED}", _database_url, lambda value: mask(value.expose()), secret=True
 )
 
 
 def _broker_url(text: str) -> Secret:
-    """One host, or the Sentinels that know it. Its path and options are the broker's to read.
+    """Validate the scheme and hosts of a broker URL. The broker package validates its path and options.
 
-    An @ behind the hosts says that a password which was not encoded ends them too early.
+    An @ after the hosts means that a password was not percent-encoded.
     """
     authority = authority_of(text)
     if authority is None or "@" in authority.behind:
@@ -320,7 +318,7 @@ def _broker_url(text: str) -> Secret:
 _SERVERS, _SENTINELS = ("redis", "rediss"), ("redis+sentinel", "rediss+sentinel")
 
 BROKER_URL: Kind[Secret] = Kind(
-    f"a redis://, rediss://, redis+sentinel:// or rediss+sentinel:// url, {_ENCODED}",
+    f"a redis://, rediss://, redis+sentinel:// or rediss+sentinel:// URL {_ENCODED}",
     _broker_url,
     lambda value: mask(value.expose()),
     secret=True,
@@ -328,7 +326,7 @@ BROKER_URL: Kind[Secret] = Kind(
 
 
 def _secret_keys(text: str) -> tuple[Secret, ...]:
-    """Fernet keys: 32 bytes in url-safe base64 each."""
+    """Parse Fernet keys, each of which is 32 bytes in URL-safe base64."""
     keys = _items(text)
     if not keys or not all(_FERNET_KEY.fullmatch(key) for key in keys):
         raise ValueError
@@ -336,7 +334,7 @@ def _secret_keys(text: str) -> tuple[Secret, ...]:
 
 
 SECRET_KEYS: Kind[tuple[Secret, ...]] = Kind(
-    "keys as `relay secret-key` prints them, separated by commas, newest first",
+    "comma-separated keys from `relay secret-key`, newest first",
     _secret_keys,
     lambda keys: ",".join(STARS for _ in keys),
     secret=True,

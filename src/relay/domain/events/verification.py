@@ -54,7 +54,7 @@ MEANINGS: Mapping[FaultKind, str] = {
     FaultKind.HASH_MISMATCH: "an event whose payload does not match the hash recorded at ingest",
     FaultKind.WRONG_DAY: "an event stored under a different day than its receipt ID, so lookups miss it",
     FaultKind.EVENT_WITHOUT_RECEIPT: "an event without a receipt, so its expected number of deliveries is unknown",
-    FaultKind.RECEIPT_WITHOUT_EVENT: "a receipt whose event is missing from the journal although its day was not pruned",
+    FaultKind.RECEIPT_WITHOUT_EVENT: "a receipt whose event is not in the journal although its day was not pruned",
     FaultKind.RECEIPT_DIFFERS: "a receipt whose tenant, day, type or event ID differs from its event's",
     FaultKind.MISSING_DELIVERIES: "an event with fewer deliveries than its receipt expects",
     FaultKind.SURPLUS_DELIVERIES: "an event with more deliveries than its receipt expects",

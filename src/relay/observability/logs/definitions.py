@@ -1,8 +1,7 @@
-"""The words of the log: every event that a line can tell, every field that it can have, and what they mean.
+"""The catalog of log events and fields, from which the log reference is generated.
 
-Owns both tables, of which `docs/logs.md` is made. An event is a kind of happening, the end of an attempt, or something
-told once in its place (`PLAIN`). Invariant: no line of Relay's own has an event or a field that is not here; tests hold
-the code to it.
+A log event comes from a telemetry event, from the end of an attempt, or from a direct logging call (`DIRECT_EVENTS`).
+Tests check that Relay logs no event or field that is missing here.
 """
 
 from __future__ import annotations
@@ -15,118 +14,121 @@ from relay.domain.telemetry import events as t
 from relay.observability.logs.listener import ATTEMPT_EVENTS, LEVELS, LOOP_RESUMED
 
 FIELDS: dict[str, str] = {
-    "at": "When, RFC 3339, UTC, with milliseconds; by the machine's clock.",
+    "at": "The time by the local clock, in RFC 3339 format, UTC, with milliseconds.",
     "level": "`debug`, `info`, `warning`, `error` or `critical`.",
-    "event": "What happened: a name of the table of events.",
-    "process": "Which process says so: `gateway`, `dispatcher`, `receiver`, or `relay` for the one that started them.",
-    "pid": "Its number.",
-    "logger": "Whose message it is, where it is a library's.",
-    "message": "What a library said.",
-    "traceback": "The whole trace of an exception, in JSON with its line ends escaped.",
-    "delivery_id": "The delivery: `Relay-Delivery-Id`.",
-    "delivery_ids": "The deliveries.",
-    "receipt_id": "The event's receipt.",
-    "event_id": "The sender's id of the event.",
+    "event": "The name of the log event.",
+    "process": "The process that logged it: `gateway`, `dispatcher`, `receiver`, or `relay` for their parent.",
+    "pid": "The process ID.",
+    "logger": "The logger's name, for a message from a library.",
+    "message": "The text of a library's message.",
+    "traceback": "The exception's traceback. Line breaks are escaped in JSON.",
+    "delivery_id": "The delivery ID, as sent in `Relay-Delivery-Id`.",
+    "delivery_ids": "The delivery IDs.",
+    "receipt_id": "The event's receipt ID.",
+    "event_id": "The event ID that the sender supplied.",
     "event_type": "The event's type.",
-    "tenant": "Whose event it is.",
+    "tenant": "The tenant that owns the event.",
     "consumer": "The endpoint's name.",
-    "trace_id": "The trace that the event belongs to, if it belongs to one.",
-    "attempt": "Which attempt of the delivery it was, over its whole life.",
-    "generation": "How often the delivery had been sent again on demand.",
-    "outcome": "`success`, `retryable`, `permanent` or `deferred`, or how a receipt was closed.",
-    "status_code": "The response's status, if one came.",
-    "error_class": "Why none came, or what cut it short.",
-    "reason": "Why, in a word of the vocabulary or in words.",
-    "dead_reason": "Why it is a dead letter.",
-    "in_seconds": "In how many seconds the delivery is due again.",
-    "claim_ms": "How long the claim took that the delivery was in.",
-    "gate_ms": "From the claim until the sender had it: the proof of the quorum, the wait for a permit.",
-    "send_ms": "From there to the end of the attempt: name, connection, request and response.",
-    "persist_ms": "From there until the outcome was recorded.",
-    "total_ms": "Since the event's acceptance.",
-    "role": "What the process that crashed was for.",
-    "loop": "Which loop.",
-    "error": "What it died of; the trace is in `traceback`.",
-    "thread": "Which thread.",
-    "detail": "What it came to, in words.",
-    "why": "Why, in words.",
-    "count": "How many.",
-    "events": "How many events.",
-    "deliveries": "How many deliveries.",
-    "unrouted": "How many of the events matched no rule.",
-    "lanes": "How many lanes.",
-    "endpoints": "Which endpoints.",
-    "seconds": "How long it took, or lasts; of several, each.",
-    "held_up_seconds": "How long the loop could not go on.",
-    "restart_seconds": "When it is tried again.",
-    "ahead_seconds": "By how much this machine's clock is ahead of the database's.",
-    "handled": "How many rows the round dealt with.",
-    "whole": "Whether no part of the loop's work is still held up.",
-    "state": "The breaker's new state.",
-    "trips": "How often it opened since it was last closed.",
-    "active": "Whether the broker is used.",
-    "confirmed": "How many copies a 202 waits for.",
-    "of": "How many copies there are.",
-    "abandoned": "What was not finished in time.",
-    "address": "Where it listens.",
-    "path": "A file.",
-    "pending": "How many deliveries are pending.",
-    "in_flight": "How many are in flight.",
-    "dead": "How many are dead letters.",
-    "oldest_pending_age": "Lateness, in seconds.",
-    "oldest_open_receipt_age": "Age of the oldest receipt that should have closed, in seconds.",
-    "dead_by_consumer": "Dead letters of each consumer that has any.",
-    "open_breakers": "Consumers whose breaker is not closed.",
-    "leases_expired": "How many are in flight past their lease's end.",
-    "default_partition_rows": "Attempts outside of any day's partition.",
-    "journal_default_partition_rows": "Events outside of any day's partition.",
-    "days_ahead": "Days to come that have a partition, by table.",
-    "table": "Which table.",
-    "day": "Which day.",
-    "kept": "How many stay, as they are owed, dead or young.",
-    "unaccounted": "Deliveries that the last verification missed.",
+    "trace_id": "The event's trace ID, if it has one.",
+    "attempt": "The attempt number, counted over the delivery's whole life.",
+    "generation": "The delivery's generation, which increases with each re-drive.",
+    "outcome": "`success`, `retryable`, `permanent` or `deferred`, or a receipt's outcome.",
+    "status_code": "The HTTP status, if there was a response.",
+    "error_class": "The reason why the response was missing or incomplete.",
+    "reason": "A reason code or description.",
+    "dead_reason": "The reason why the delivery was dead-lettered.",
+    "in_seconds": "Seconds until the next attempt.",
+    "claim_ms": "Duration of the claim query that returned the delivery.",
+    "gate_ms": "Time from the claim to the send, including the quorum check and the wait for a concurrency slot.",
+    "send_ms": "Duration of the send: DNS, connection, request and response.",
+    "persist_ms": "Time from the end of the send until the outcome was recorded.",
+    "total_ms": "Time since the event was accepted.",
+    "role": "The role of the process that crashed.",
+    "loop": "The background loop's name.",
+    "error": "The exception. See `traceback` for details.",
+    "thread": "The thread's name.",
+    "detail": "A description of the problem.",
+    "why": "A description of the cause.",
+    "count": "The number of items affected.",
+    "events": "The number of events.",
+    "deliveries": "The number of deliveries.",
+    "unrouted": "The number of events that matched no rule.",
+    "lanes": "The number of endpoint queues.",
+    "endpoints": "The affected endpoints.",
+    "seconds": "A duration in seconds, or one for each item.",
+    "held_up_seconds": "Seconds for which the loop was blocked.",
+    "restart_seconds": "Seconds until the loop tries again.",
+    "ahead_seconds": "Seconds by which the local clock is ahead of the database's.",
+    "handled": "The number of rows that the iteration processed.",
+    "whole": "False if some of the loop's work is still blocked.",
+    "state": "The circuit breaker's new state.",
+    "trips": "How often the circuit breaker opened since it was last closed.",
+    "active": "Whether the broker is in use.",
+    "confirmed": "The number of copies that a 202 waits for.",
+    "of": "The total number of copies.",
+    "abandoned": "The amount of work that was unfinished at shutdown.",
+    "address": "The listening address.",
+    "path": "A file path.",
+    "pending": "The number of pending deliveries.",
+    "in_flight": "The number of in-flight deliveries.",
+    "dead": "The number of dead letters.",
+    "oldest_pending_age": "Seconds by which the oldest due delivery is late.",
+    "oldest_open_receipt_age": "Age in seconds of the oldest open receipt with a delivery in progress.",
+    "dead_by_consumer": "The number of dead letters per endpoint.",
+    "open_breakers": "The endpoints whose circuit breaker is open or half-open.",
+    "leases_expired": "The number of in-flight deliveries whose lease has expired.",
+    "default_partition_rows": "The number of attempts in the default partition.",
+    "journal_default_partition_rows": "The number of events in the default partition.",
+    "days_ahead": "The number of future daily partitions per table.",
+    "table": "The table's name.",
+    "day": "The UTC day.",
+    "kept": "The number of events kept because they are pending, dead-lettered or too recent.",
+    "unaccounted": "The number of deliveries that the last verification could not account for.",
 }
-"""Every field of a line, with its meaning, in the order of the documentation."""
+"""Every log field and its description, in documentation order."""
 
 PLAIN: dict[str, tuple[str, str]] = {
-    "notice": ("warning", "The process that starts the others has something to say: `detail`."),
-    "worker_crashed": ("critical", "A worker ended by a bug; the next one starts."),
-    "uncaught_exception": ("critical", "A command ended by a bug."),
-    "thread_ended_by_bug": ("error", "A thread ended by an exception that nobody caught."),
-    "exception_ignored": ("error", "An exception where none can be raised, in a destructor for one."),
-    "library_message": ("as the library says", "What a library, the event loop or Python itself says (`message`)."),
-    "log_line_failed": ("error", "A line could not be formatted; `detail` says whose."),
-    "timeouts_cut": ("warning", "Endpoints have a timeout that the lease no longer leaves room for."),
-    "secret_keys": ("warning", "Something about RELAY_SECRET_KEYS: `detail` says what, and what to do."),
-    "standbys_not_waited_for": ("warning", "There are standbys for which no 202 waits."),
-    "append_failed": ("warning", "The database did not take an append; its senders were told 503."),
-    "append_met_bug": ("error", "An append ended by a bug."),
-    "event_refused_by_database": ("error", "The database cannot hold this event; its sender was told so."),
-    "confirmation_met_bug": ("error", "The wait for a quorum ended by a bug."),
-    "standing_unknown": ("warning", "Whether `count` events that were sent again are void could not be found out."),
-    "void_failed": ("warning", "`count` events, of which `receipt_id` is the first, could not be declared void."),
-    "wakeup_not_sent": ("warning", "Dispatchers were not woken; their poll finds what it was about."),
-    "check_met_bug": ("error", "An event could not be checked against a schema again, for a bug."),
-    "event_met_bug": ("error", "A request that posts events was answered with 500."),
-    "request_met_bug": ("error", "Another request was answered with 500."),
-    "console_feed_met_bug": ("error", "A live part of the console ended; pages that show it connect again."),
-    "call_failed": ("warning", "A call of the API was answered with 503, since the database did not answer."),
-    "schema_judge_lost": ("warning", "The process that checks payloads against schemas ended and is started again."),
-    "schema_judge_lost_again": ("error", "It ended at the second try as well; the payload was refused."),
-    "connection_not_made": ("debug", "A client left, or its TLS came to nothing, before a request."),
-    "connections_not_accepted": ("error", "The system gives no more connections (file descriptors, memory)."),
-    "burial_left_to_dispatcher": ("warning", "Deliveries of a removed endpoint could not be buried with it."),
-    "sender_met_bug": ("error", "A bug in a request to an endpoint; its trace ends with the delivery's id."),
-    "spans_met_bug": ("error", "Spans could not be made or sent, for a bug; they are lost."),
-    "barrier_met_bug": ("error", "The barrier that proves a quorum ended by a bug."),
-    "barrier_may_wait": ("warning", "The server may still wait for a barrier that was given up."),
-    "log_not_cut": ("warning", "The log of the embedded server could not be cut to size; it is tried again."),
+    "notice": ("warning", "A message from the parent process, in `detail`."),
+    "worker_crashed": ("critical", "A worker crashed with an unexpected exception and is being replaced."),
+    "uncaught_exception": ("critical", "A command crashed with an unexpected exception."),
+    "thread_ended_by_bug": ("error", "A thread ended with an uncaught exception."),
+    "exception_ignored": ("error", "An exception occurred where it cannot be raised, such as in a destructor."),
+    "library_message": ("set by the library", "A `message` from a library, the event loop or Python."),
+    "log_line_failed": ("error", "A log record could not be formatted. `detail` names its logger."),
+    "timeouts_cut": ("warning", "Some endpoints' timeouts were shortened to fit within the lease."),
+    "secret_keys": ("warning", "RELAY_SECRET_KEYS needs attention. `detail` says what to do."),
+    "standbys_not_waited_for": ("warning", "The database has standbys, but a 202 does not wait for them."),
+    "append_failed": ("warning", "A journal append failed, and its senders received 503."),
+    "append_met_bug": ("error", "A journal append raised an unexpected exception."),
+    "event_refused_by_database": ("error", "The database cannot store an event, and its sender received an error."),
+    "confirmation_met_bug": ("error", "The wait for a quorum raised an unexpected exception."),
+    "standing_unknown": ("warning", "Relay could not determine whether `count` resent events are void."),
+    "void_failed": ("warning", "`count` events, starting with `receipt_id`, could not be marked void."),
+    "wakeup_not_sent": ("warning", "Dispatchers were not notified of new work. Their next poll will find it."),
+    "check_met_bug": ("error", "Revalidating an event against a schema raised an unexpected exception."),
+    "event_met_bug": ("error", "An ingest request returned 500."),
+    "request_met_bug": ("error", "A request other than an ingest request returned 500."),
+    "console_feed_met_bug": ("error", "A live console feed crashed. Open pages will reconnect."),
+    "call_failed": ("warning", "An API call returned 503 because the database did not respond."),
+    "schema_judge_lost": ("warning", "The schema validation process exited and is being restarted."),
+    "schema_judge_lost_again": (
+        "error",
+        "The schema validation process exited on the retry too, so the payload was rejected.",
+    ),
+    "connection_not_made": ("debug", "A client disconnected or failed the TLS handshake before its request."),
+    "connections_not_accepted": ("error", "The system has no file descriptors or memory for new connections."),
+    "burial_left_to_dispatcher": ("warning", "A removed endpoint's deliveries will be dead-lettered by a dispatcher."),
+    "sender_met_bug": ("error", "A send raised an unexpected exception. The traceback ends with the delivery ID."),
+    "spans_met_bug": ("error", "Spans were lost because of an unexpected exception."),
+    "barrier_met_bug": ("error", "The quorum barrier raised an unexpected exception."),
+    "barrier_may_wait": ("warning", "The server may still be waiting on an abandoned quorum barrier."),
+    "log_not_cut": ("warning", "The embedded server's log file could not be truncated. Relay will try again."),
 }
-"""What is told in its place, not as a happening: level and meaning."""
+"""The level and description of each event that is logged directly, without a telemetry event."""
 
 
 def events() -> dict[str, tuple[str, str]]:
-    """Every event with its level and its meaning."""
+    """Return the level and description of every log event, by name."""
     told = {name: (level, about) for name, (level, about) in ATTEMPT_EVENTS.items()}
     told[LOOP_RESUMED[0]] = ("info", LOOP_RESUMED[1])
     told |= {name_of_kind(kind): (_level(LEVELS[kind]), _about(kind)) for kind in t.KINDS if kind not in _IN_PARTS}
@@ -134,21 +136,20 @@ def events() -> dict[str, tuple[str, str]]:
 
 
 _IN_PARTS = frozenset({t.AttemptsRecorded, t.DeliveriesAcked})
-"""Happenings that are told line by line, under the names of their parts."""
+"""Batch events that produce one log line per item, under other event names."""
 
 
 def name_of_kind(kind: type[t.Happening]) -> str:
-    """The name of a kind in log lines."""
     return t.NAMES[kind]
 
 
 def fields_of(kind: type[t.Happening]) -> set[str]:
-    """The fields that a line about this kind has."""
+    """Return the log fields of a telemetry event class."""
     return {column.name for column in fields(kind)} - {"trace"}
 
 
 def reference() -> str:
-    """Both tables as Markdown, for `docs/logs.md`."""
+    """Return the events and fields as Markdown tables for the documentation."""
     lines = ["### Events", "", "| event | level | meaning |", "|---|---|---|"]
     lines += [f"| `{name}` | {level} | {about} |" for name, (level, about) in events().items()]
     lines += ["", "### Fields", "", "| field | meaning |", "|---|---|"]
@@ -163,6 +164,6 @@ def _level(level: int | Callable[..., int]) -> str:
 
 
 def _about(kind: type[t.Happening]) -> str:
-    """The first sentence of its docstring."""
+    """Return the first sentence of the class's docstring."""
     text = " ".join((inspect.getdoc(kind) or "").split())
     return text.partition(". ")[0].removesuffix(".") + "."

@@ -1,12 +1,11 @@
-"""How log lines look: JSON for a collector, text for a person, one form for all of a process.
+"""Configure the root logger and format logs as JSON or text.
 
-Owns the root logger of the process. Whoever logs (Relay, uvicorn, asyncio, Python's warnings, an exception that nobody
-caught) comes out the same way, one line a record, with times in UTC to the millisecond. How lines reach the stream is
-`writing`'s; which names and fields there are, `glossary`'s. Invariant: no line holds a `Secret`'s text, nor anything
-that `redaction` recognises as a credential, nor a character that could end it early or steer a terminal.
+Records from Relay, uvicorn, asyncio, warnings and uncaught exceptions all use the same format, with UTC timestamps.
+Output never contains a `Secret`, a credential that `redaction` recognizes, or a control character that could split a
+line or affect a terminal.
 
-A record's fields travel as `extra={"fields": {...}}`; its message is the name of what happened. What a library says is
-a `library_message`, with its text as a field.
+A record's message is its event name, and its fields are passed as `extra={"fields": {...}}`. A library's record becomes
+a `library_message` event with the text as a field.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ from relay.observability.logs.writer import LineWriter
 from relay.settings import LogFormat, LogLevel
 
 FLUSH_SECONDS = 1.0
-"""How long the end of a process waits for a stream that does not take its last lines."""
+"""Maximum time to wait for a blocked log stream at exit."""
 
 LIBRARY_MESSAGE = "library_message"
 
@@ -44,11 +43,11 @@ _ENCODER = msgspec.json.Encoder(enc_hook=str)
 _NOT_PLAIN = re.compile(r"[^ -~\n]")
 
 _UNHEARD = ("urllib3", "opentelemetry")
-"""Libraries that tell at each try what Relay counts and tells in lines of its own."""
+"""Libraries that log every failed try, which Relay already counts and logs itself."""
 
 
 class Told(NamedTuple):
-    """A line of Relay's own before it has a form."""
+    """A structured log entry that has not been formatted yet."""
 
     level: int
     name: str
@@ -56,21 +55,21 @@ class Told(NamedTuple):
 
 
 class Form(Protocol):
-    """How lines look."""
+    """Formats log records and batches of entries."""
 
     def format(self, record: logging.LogRecord) -> str:
-        """A record as a line without its end."""
+        """Format a record without a trailing newline."""
         ...
 
     def batch(self, at: float, told: Sequence[Told]) -> str:
-        """Lines of one instant (Unix seconds), each with its end."""
+        """Format entries that share a Unix timestamp, each with a trailing newline."""
         ...
 
 
 class Lines(logging.Handler):
-    """Where all lines of a process go. `tell` takes many at once; it and `emit` return without waiting for anything.
+    """The process's non-blocking log handler.
 
-    A stream without a file descriptor (a test's) is written to directly.
+    A stream without a file descriptor, as in tests, is written to directly.
     """
 
     def __init__(self, form: Form, stream: TextIO, clock: Callable[[], float] = time.time) -> None:
@@ -83,14 +82,14 @@ class Lines(logging.Handler):
 
     @property
     def dropped(self) -> int:
-        """How many lines were not written so far."""
+        """The number of lines dropped so far."""
         return 0 if self._writer is None else self._writer.dropped
 
     def handle(self, record: logging.LogRecord) -> bool:
-        """Write a record's line if no filter is against it, without the lock that `logging` holds for that.
+        """Filter and emit a record without taking the handler's lock.
 
-        The writer has one of its own. Under two, garbage that is collected on the writer's thread and has something to
-        tell would wait for whoever tells something and waits for the writer.
+        The writer has its own lock. With two locks, a destructor that logs on the writer's thread could deadlock with a
+        thread that is waiting for the writer.
         """
         passed = bool(self.filter(record))
         if passed:
@@ -98,26 +97,26 @@ class Lines(logging.Handler):
         return passed
 
     def emit(self, record: logging.LogRecord) -> None:
-        """Write a record's line. Of a record that cannot be formatted only its logger is told."""
+        """Write a record. If it cannot be formatted, log only the name of its logger."""
         try:
             line = self._form.format(record)
-        except Exception as fault:  # noqa: BLE001 - a line that fails must not end what wanted to tell it
+        except Exception as fault:  # noqa: BLE001 - a logging failure must not crash the caller
             about: dict[str, object] = {"detail": f"{record.name}: {type(fault).__name__}"}
             line = self._form.batch(self._clock(), [Told(logging.ERROR, "log_line_failed", about)]).removesuffix("\n")
         self._put(line + "\n", 1, important=record.levelno >= logging.WARNING)
 
     def tell(self, told: Sequence[Told]) -> None:
-        """Write many lines of one instant, formatted together."""
+        """Format and write a batch of entries with one timestamp."""
         important = any(each.level >= logging.WARNING for each in told)
         self._put(self._form.batch(self._clock(), told), len(told), important=important)
 
     def flush(self) -> None:
-        """Wait for the stream, at most `FLUSH_SECONDS`."""
+        """Wait up to `FLUSH_SECONDS` for buffered lines to be written."""
         if self._writer is not None:
             self._writer.flush(FLUSH_SECONDS)
 
     def close(self) -> None:
-        """Write what is left and end the thread that writes; within `FLUSH_SECONDS`."""
+        """Flush and stop the writer thread, waiting up to `FLUSH_SECONDS`."""
         if self._writer is not None:
             self._writer.close(FLUSH_SECONDS)
         super().close()
@@ -136,11 +135,11 @@ class Lines(logging.Handler):
 def configure(
     log_format: LogFormat | None, level: LogLevel, stream: TextIO | None = None, *, process: str = "relay"
 ) -> Lines:
-    """Send every record of this process to `stream` (stderr if None), in place of whatever was set up before.
+    """Replace the process's logging configuration and send all records to `stream` (stderr by default).
 
-    Without a format it is text on a terminal and JSON elsewhere. `process` says in JSON which of those that share the
-    stream it is. Servers must not set up logging of their own (uvicorn: `log_config=None`); their lines about single
-    requests are shown at `debug` only.
+    The default format is text on a terminal and JSON otherwise. `process` identifies this process in JSON output.
+    Servers must not configure logging themselves (pass `log_config=None` to uvicorn). Access logs appear only at
+    `debug`.
     """
     stream = sys.stderr if stream is None else stream
     terminal = stream.isatty()
@@ -162,7 +161,7 @@ def configure(
 
 
 def catch_uncaught() -> None:
-    """Have exceptions that nobody caught, in the main program, a thread or a destructor, come out as lines."""
+    """Log uncaught exceptions from the main thread, other threads and destructors."""
     logger = logging.getLogger("relay")
 
     def of_program(kind: type[BaseException], error: BaseException, _: object) -> None:
@@ -182,15 +181,16 @@ def catch_uncaught() -> None:
 
 
 class JsonLines(logging.Formatter):
-    """One JSON object a line: `at`, `level`, `event`, `process`, `pid`, `logger` where it is not Relay's own, then the
-    fields. Whatever is not visible ASCII is escaped."""
+    """Formats each record as one ASCII-only JSON object.
+
+    The keys are `at`, `level`, `event`, `process`, `pid`, `logger` (for libraries only) and then the record's fields.
+    """
 
     def __init__(self, process: str = "relay") -> None:
         super().__init__()
         self._process = process
 
     def format(self, record: logging.LogRecord) -> str:
-        """The record as a line without its end."""
         line = self._line(_instant(record.created), record.levelno, *_named(record))
         if not _is_ours(record):
             line["logger"] = record.name
@@ -200,7 +200,6 @@ class JsonLines(logging.Formatter):
         return redact(_json([line])).removesuffix("\n")
 
     def batch(self, at: float, told: Sequence[Told]) -> str:
-        """Lines of one instant, each with its end."""
         instant = _instant(at)
         return redact(_json([self._line(instant, level, name, fields) for level, name, fields in told]))
 
@@ -216,15 +215,13 @@ class JsonLines(logging.Formatter):
 
 
 class TextLines(logging.Formatter):
-    """Time, level, what happened, then the fields as `name=value`; a traceback follows on lines of its
-    own."""
+    """Formats each record as its time, level, event name and `name=value` fields, followed by any traceback."""
 
     def __init__(self, *, coloured: bool = False) -> None:
         super().__init__()
         self._coloured = coloured
 
     def format(self, record: logging.LogRecord) -> str:
-        """The record as a line, or several with a traceback, without the last end."""
         name, fields = _named(record)
         words = self._words(_instant(record.created), record.levelno, name)
         if not _is_ours(record):
@@ -234,7 +231,6 @@ class TextLines(logging.Formatter):
         return redact(" ".join(words) + "".join(f"\n  {_printable(part)}" for part in trace.splitlines()))
 
     def batch(self, at: float, told: Sequence[Told]) -> str:
-        """Lines of one instant, each with its end."""
         instant = _instant(at)
         lines = [[*self._words(instant, level, name), *_said(fields)] for level, name, fields in told]
         return redact("".join([" ".join(line) + "\n" for line in lines]))
@@ -250,7 +246,7 @@ class TextLines(logging.Formatter):
 def _descriptor(stream: TextIO) -> int | None:
     try:
         return stream.fileno()
-    except (OSError, ValueError, AttributeError):  # none, closed, or something that only looks like a stream
+    except (OSError, ValueError, AttributeError):  # The stream is closed or has no descriptor.
         return None
 
 
@@ -259,7 +255,7 @@ def _is_ours(record: logging.LogRecord) -> bool:
 
 
 def _named(record: logging.LogRecord) -> tuple[str, dict[str, object]]:
-    """The name of what happened, and the text of who has no name for it."""
+    """Return a record's event name, and the `message` field if it comes from a library."""
     if _is_ours(record):
         return record.getMessage(), {}
     return LIBRARY_MESSAGE, {"message": record.getMessage()}
@@ -279,10 +275,10 @@ def _trace(formatter: logging.Formatter, record: logging.LogRecord) -> str:
 
 
 def _json(lines: Sequence[Mapping[str, object]]) -> str:
-    """The lines as JSON, each with its end; only visible ASCII."""
+    """Encode the entries as ASCII-only JSON Lines."""
     try:
         encoded = _ENCODER.encode_lines(lines)
-    except (TypeError, ValueError, OverflowError):  # what JSON has no form for, and halves of characters
+    except (TypeError, ValueError, OverflowError):  # A value has no JSON form, or contains a lone surrogate.
         encoded = _ENCODER.encode_lines([{_whole(name): _whole(line[name]) for name in line} for line in lines])
     text = encoded.decode()
     return text if text.isascii() and "\x7f" not in text else _NOT_PLAIN.sub(_escaped, text)
@@ -303,7 +299,7 @@ def _said(fields: Mapping[str, object]) -> Iterable[str]:
 
 
 def _printable(text: str) -> str:
-    """Text without what could end the line or steer a terminal."""
+    """Escape characters that could split the line or affect a terminal."""
     return (
         text
         if text.isprintable()

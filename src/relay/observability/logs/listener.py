@@ -1,9 +1,8 @@
-"""From what happens to log lines: how important each kind of `Happening` is, and what its line says.
+"""Turn telemetry events into log entries.
 
-Owns that table. How a delivery ended is one line with its ids and its times, at `info` or above; a batch's lines are
-made together, and where `info` is not written its successes cost a comparison. A loop that is held up has a line when
-that begins, at most one a minute while it goes on, and one when it is over. Invariant: every kind has a level; nothing
-here waits, and a line is made only if its level is written.
+Every event class has a level, and an entry is built only if that level is enabled. Each attempt produces one line at
+`info` or above. A blocked loop is logged when it becomes blocked, at most once a minute after that, and when it
+resumes. Nothing here blocks.
 """
 
 from __future__ import annotations
@@ -26,49 +25,49 @@ from relay.observability.logs.formatting import Told
 DEBUG, INFO, WARNING, ERROR = logging.DEBUG, logging.INFO, logging.WARNING, logging.ERROR
 
 HELD_UP_EVERY_SECONDS = 60.0
-"""The shortest time between two lines about one loop that is held up: an outage is tried at every few seconds."""
+"""Minimum interval between lines about the same blocked loop, which retries every few seconds."""
 
 _TOLD_PER_ATTEMPT = frozenset({DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE, DeadReason.REFUSED})
-"""Dead letters that come of an attempt, whose line has the ids."""
+"""Dead-letter reasons that the attempt's own line already reports."""
 
 _TOLD_OTHERWISE = frozenset({HandBackReason.GATE, HandBackReason.LOCAL})
-"""Hand-backs for which the gate, or the trouble of this machine, has a line."""
+"""Hand-back reasons that another event already reports."""
 
 
 def _of_dead_letter(happening: t.DeadLettered) -> int:
-    """debug where an attempt's line tells it, else warning"""
+    """debug if an attempt's line reports it, otherwise warning"""
     return DEBUG if happening.reason in _TOLD_PER_ATTEMPT and not happening.delivery_ids else WARNING
 
 
 def _of_hand_back(happening: t.DeliveriesHandedBack) -> int:
-    """debug behind a gate and for trouble of this machine, else info"""
+    """debug for a blocked endpoint or a local error, otherwise info"""
     return DEBUG if happening.reason in _TOLD_OTHERWISE else INFO
 
 
 def _of_breaker(happening: t.BreakerMoved) -> int:
-    """warning where it opens, else info"""
+    """warning when it opens, otherwise info"""
     return WARNING if happening.state is BreakerState.OPEN else INFO
 
 
 def _of_broker(happening: t.BrokerModeChanged) -> int:
-    """info where it is used again, warning where it is gone"""
+    """warning when the broker is lost, info when it is back"""
     return INFO if happening.active else WARNING
 
 
 LEVELS: dict[type[t.Happening], int | Callable[[Any], int]] = {
-    t.RequestRefused: DEBUG,  # anybody can make as many as they like; they are counted
-    t.RequestFailed: DEBUG,  # likewise; what is behind it has lines of its own
+    t.RequestRefused: DEBUG,  # Any client can trigger these, so they are only counted.
+    t.RequestFailed: DEBUG,  # The underlying cause is logged separately.
     t.RequestServed: DEBUG,
     t.EventsAccepted: DEBUG,
     t.IdempotentReplay: DEBUG,
     t.AppendCommitted: DEBUG,
-    t.JournalCouldNotWrite: DEBUG,  # it is counted, and the append that failed has its line
-    t.QuorumFailed: DEBUG,  # it is counted, and an outage has two lines of its own
+    t.JournalCouldNotWrite: DEBUG,  # The failed append is logged separately.
+    t.QuorumFailed: DEBUG,  # The start and end of an outage are logged separately.
     t.QuorumLost: ERROR,
     t.QuorumRegained: WARNING,
     t.DurabilityKnown: INFO,
     t.DeliveriesClaimed: DEBUG,
-    t.AttemptsRecorded: INFO,  # a line for each attempt
+    t.AttemptsRecorded: INFO,  # One line per attempt.
     t.RetriesScheduled: DEBUG,
     t.LaneFoundClosed: DEBUG,
     t.DeferralsRecorded: DEBUG,
@@ -81,7 +80,7 @@ LEVELS: dict[type[t.Happening], int | Callable[[Any], int]] = {
     t.LeasesLost: WARNING,
     t.LeasesReaped: WARNING,
     t.DeadLettered: _of_dead_letter,
-    t.DeliveriesAcked: INFO,  # a line for each ack
+    t.DeliveriesAcked: INFO,  # One line per acknowledgment.
     t.ReceiptsClosed: DEBUG,
     t.ReceiptsRedriven: INFO,
     t.BreakerMoved: _of_breaker,
@@ -100,8 +99,8 @@ LEVELS: dict[type[t.Happening], int | Callable[[Any], int]] = {
     t.LoopHeldUp: WARNING,
     t.LoopCrashed: ERROR,
     t.LoopStopped: DEBUG,
-    t.SpansDropped: WARNING,  # at most one a minute
-    t.LogLinesDropped: DEBUG,  # the stream itself tells it at the place of the gap
+    t.SpansDropped: WARNING,  # At most one line a minute.
+    t.LogLinesDropped: DEBUG,  # The writer inserts its own line at the gap.
     t.ProcessStarted: INFO,
     t.ProcessDraining: INFO,
     t.ProcessStopped: INFO,
@@ -109,21 +108,21 @@ LEVELS: dict[type[t.Happening], int | Callable[[Any], int]] = {
 
 
 ATTEMPT_EVENTS = {
-    "delivery_acked": ("info", "A delivery was acked, by the response to this attempt or by a call of its own."),
-    "delivery_received": ("info", "An endpoint has the delivery and will ack it by a call of its own."),
-    "delivery_retries": ("info", "An attempt failed; the delivery is due again `in_seconds`."),
-    "delivery_dead": ("warning", "An attempt was the last: the delivery waits for a person."),
-    "delivery_handed_back": ("info", "A delivery went back to its lane with its attempt unspent."),
+    "delivery_acked": ("info", "A delivery was acknowledged, by its response or explicitly."),
+    "delivery_received": ("info", "An endpoint received a delivery and will acknowledge it explicitly."),
+    "delivery_retries": ("info", "An attempt failed, and the delivery will be retried in `in_seconds`."),
+    "delivery_dead": ("warning", "The last attempt failed, and the delivery is in the dead-letter queue."),
+    "delivery_handed_back": ("info", "A delivery was returned to its queue without using an attempt."),
 }
-"""How an attempt can end: the event of its line, the level and the meaning."""
+"""The level and description of the log event for each way in which an attempt can end."""
 
-LOOP_RESUMED = ("loop_resumed", "A loop that was held up goes on.")
+LOOP_RESUMED = ("loop_resumed", "A blocked loop resumed.")
 
 _FOR_SPANS = "trace"
-"""The field of a happening that no line has."""
+"""The telemetry event field that is never logged."""
 
 MOST_SHOWN = 20
-"""How many of a list a line has, of the ids of many deliveries for one; `count` says how many there are."""
+"""Lists in a log line are truncated to this length. The `count` field has the full number."""
 
 Tell = Callable[[Sequence[Told]], None]
 
@@ -131,9 +130,10 @@ Tell = Callable[[Sequence[Told]], None]
 def log_listener(
     logger: logging.Logger | None = None, *, tell: Tell | None = None, clock: Callable[[], float] = time.monotonic
 ) -> t.Listener:
-    """A listener that writes a line for whatever is worth one, to Relay's own logger unless another is given.
+    """Return a listener that logs telemetry events, by default to the `relay` logger.
 
-    Many lines of one moment go to `tell` together; without it each is a record of its own. `clock` counts seconds.
+    If `write_entries` is given, it receives batches. Otherwise each entry becomes its own record. `clock` returns
+    seconds.
     """
     return _Lines(logging.getLogger("relay") if logger is None else logger, tell, clock)
 
@@ -181,7 +181,7 @@ class _Lines:
         self._write(level, t.name_of(happening), told, error if isinstance(error, BaseException) else None)
 
     def _is_news(self, loop: t.Loop) -> bool:
-        """Whether a loop that is held up is worth a line now."""
+        """Return whether enough time has passed to log this blocked loop again."""
         now = self._clock()
         told_at = self._held_up_told.get(loop)
         if told_at is not None and now - told_at < HELD_UP_EVERY_SECONDS:
@@ -191,7 +191,7 @@ class _Lines:
         return True
 
     def _dropped(self, happening: t.SpansDropped) -> t.SpansDropped | None:
-        """What there is to tell of spans that were dropped, with those that were not told of; None if not now."""
+        """Accumulate dropped spans. Return the total if it is time to log it, otherwise None."""
         self._spans_untold += happening.count
         now = self._clock()
         if self._spans_told is not None and now - self._spans_told < HELD_UP_EVERY_SECONDS:
@@ -206,7 +206,7 @@ class _Lines:
             self._write(INFO, LOOP_RESUMED[0], {"loop": loop, "held_up_seconds": seconds})
 
     def _attempts(self, happening: t.AttemptsRecorded) -> None:
-        """A line for each attempt; where `info` is not written, for those that were the last of a dead letter."""
+        """Log every attempt, or only the dead-lettered ones if `info` is disabled."""
         if self._logger.isEnabledFor(INFO):
             self._tell_many([_of_attempt(attempt) for attempt in happening.attempts])
         elif happening.counts[OutcomeClass.SUCCESS] < len(happening.attempts):
@@ -223,15 +223,14 @@ class _Lines:
             self._write(*each)
 
     def _write(self, level: int, name: str, told: dict[str, object], error: BaseException | None = None) -> None:
-        """Make the record by hand: a line is about what happened, not about the place in this file that the
-        logger would look for at every line."""
+        """Build the record directly, which skips the logger's lookup of the calling line."""
         exc_info = None if error is None else (type(error), error, error.__traceback__)
         logger = self._logger
         logger.handle(logger.makeRecord(logger.name, level, "", 0, name, (), exc_info, extra={"fields": told}))
 
 
 def _of_attempt(attempt: AttemptFact) -> Told:
-    """An attempt's line: which delivery, how it ended, and where its time went."""
+    """Build an attempt's log entry from its IDs, outcome and timings."""
     told: dict[str, object] = {
         "delivery_id": attempt.delivery_id,
         "receipt_id": ids.write(ids.RECEIPT, attempt.receipt_id),

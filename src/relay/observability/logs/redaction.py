@@ -1,7 +1,6 @@
-"""Credentials taken out of text that other people's code wrote: exceptions, warnings, a server's messages.
+"""Remove credentials from third-party text, such as exceptions, warnings and server messages.
 
-Owns the forms in which a credential is recognised. Relay's own lines do not need it (secrets travel as
-`Secret`, urls as `display_url`); it is the net below. Invariant: redacting twice changes nothing more.
+This is a safety net: Relay's own code uses `Secret` and `display_url`. Redaction is idempotent.
 """
 
 from __future__ import annotations
@@ -11,26 +10,25 @@ import re
 STARS = "***"
 
 _FORMS: tuple[tuple[str, re.Pattern[str]], ...] = (
-    ("://", re.compile(r"""(?P<kept>://)[^\s/?#"'<>\\]*(?=@)""")),  # user and password of a url
-    (":", re.compile(r"(?P<kept>:(?<=[0-9]{5}:))[A-Za-z0-9_-]{25,}")),  # a Telegram bot's token, after its number
-    ("/webhooks/", re.compile(r"(?P<kept>/webhooks/[0-9]+/)[A-Za-z0-9._~-]+")),  # a Discord webhook's token
-    ("whsec_", re.compile(r"(?P<kept>whsec_)[A-Za-z0-9+/=_-]+")),  # a signing secret
-    ("rlk_", re.compile(r"(?P<kept>\brlk_)[A-Za-z0-9_-]{8,}")),  # a key of Relay's own
+    ("://", re.compile(r"""(?P<kept>://)[^\s/?#"'<>\\]*(?=@)""")),  # URL user and password.
+    (":", re.compile(r"(?P<kept>:(?<=[0-9]{5}:))[A-Za-z0-9_-]{25,}")),  # Telegram bot token.
+    ("/webhooks/", re.compile(r"(?P<kept>/webhooks/[0-9]+/)[A-Za-z0-9._~-]+")),  # Discord webhook token.
+    ("whsec_", re.compile(r"(?P<kept>whsec_)[A-Za-z0-9+/=_-]+")),  # Signing secret.
+    ("rlk_", re.compile(r"(?P<kept>\brlk_)[A-Za-z0-9_-]{8,}")),  # Relay API key.
     ("bearer", re.compile(r"(?P<kept>\bbearer\s+)[A-Za-z0-9._~+/=-]{8,}", re.IGNORECASE)),
     ("basic", re.compile(r"(?P<kept>\bbasic\s+)[A-Za-z0-9._~+/=-]{8,}", re.IGNORECASE)),
     (
-        "=",  # a parameter of a url that is named like a credential
+        "=",  # A query parameter whose name suggests a credential.
         re.compile(
             r"""(?P<kept>[?&][^\s=&"']*(?:password|secret|token|key|sig)[^\s=&"']*=)[^\s&"'<>\\]+""", re.IGNORECASE
         ),
     ),
 )
-"""Each form with the text that it cannot do without: looking for that first costs little, and most lines have
-none of it."""
+"""Each pattern is paired with a substring that it requires. Checking for that first lets most lines skip the regex."""
 
 
 def redact(text: str) -> str:
-    """The text with whatever looks like a credential as stars, and what says of which kind it was left standing."""
+    """Mask anything that looks like a credential, keeping the prefix that identifies its type."""
     lower = text.lower()
     for needed, form in _FORMS:
         if needed in lower:

@@ -1,10 +1,8 @@
-"""How finished lines reach a file, a pipe or a terminal: on a thread of their own, so that no reader can stop Relay.
+"""Write log lines on a background thread, so that a slow reader cannot block Relay.
 
-Owns the queue between whoever logs and the stream. Whoever reads a pipe slowly, or not at all, costs lines and nothing
-else: past a bound of bytes they are dropped and counted, and the place of the gap is told in the stream itself. Lines
-stay whole beside those of other processes on the same pipe, since no write is longer than what a pipe takes in one
-piece (a single longer line excepted). Invariant: `write` never waits for the stream, and what is held for it never
-passes `MOST_BYTES` by more than `RESERVED_BYTES`.
+When the buffer is full, lines are dropped and counted, and a notice marks the gap in the stream. The buffer holds at
+most `MAX_BUFFER_BYTES` plus `RESERVED_BYTES`. Writes fit within the pipe's atomic write size, so lines from different
+processes do not interleave unless a single line is longer than that.
 """
 
 from __future__ import annotations
@@ -16,20 +14,20 @@ from collections import deque
 from collections.abc import Callable, Iterator
 
 MOST_BYTES = 4 * 1024 * 1024
-"""What may wait for the stream: some seconds of a busy process's lines."""
+"""The buffer size, which holds a few seconds of a busy process's logs."""
 
 RESERVED_BYTES = 1024 * 1024
-"""Room beyond that for warnings and errors alone, which a flood of other lines must not keep out."""
+"""Extra space for warnings and errors, so that a flood of other lines cannot displace them."""
 
 PIECE_BYTES = select.PIPE_BUF
-"""The longest write that no other process's comes in between."""
+"""The largest write to a pipe that is atomic."""
 
 LOOK_SECONDS = 1.0
-"""How often a stream that takes nothing is looked at again."""
+"""Interval between retries while the stream is not writable."""
 
 
 class LineWriter:
-    """Writes lines to a file descriptor that stays its owner's. `gap` makes the line that says how many are missing."""
+    """Writes lines to a file descriptor without owning it. `dropped_notice` formats the line that marks a gap."""
 
     def __init__(self, descriptor: int, gap: Callable[[int], bytes]) -> None:
         self._descriptor = descriptor
@@ -41,10 +39,10 @@ class LineWriter:
         self._thread: threading.Thread | None = None
         self._closed = False
         self.dropped = 0
-        """How many lines were not written, for want of room or because the stream failed."""
+        """The number of lines dropped because the buffer was full or the stream failed."""
 
     def write(self, lines: bytes, count: int = 1, *, important: bool = False) -> None:
-        """Have `count` whole lines written soon, or drop all of them where there is no room."""
+        """Queue `count` complete lines, or drop them all if the buffer is full."""
         with self._changed:
             most = MOST_BYTES + RESERVED_BYTES if important else MOST_BYTES
             if self._closed or (self._held_bytes and self._held_bytes + len(lines) > most):
@@ -60,12 +58,12 @@ class LineWriter:
             self._changed.notify_all()
 
     def flush(self, within: float) -> bool:
-        """Wait until everything is written, `within` seconds at most; answers whether it is."""
+        """Wait up to `timeout` seconds for the buffer to empty, and return whether it did."""
         with self._changed:
             return self._changed.wait_for(lambda: not self._held_bytes, within)
 
     def close(self, within: float) -> None:
-        """Take nothing more and write what is left, `within` seconds at most; a stream that hangs is left to itself."""
+        """Stop accepting lines, and wait up to `timeout` seconds for the rest to be written."""
         with self._changed:
             self._closed = True
             self._changed.notify_all()
@@ -92,13 +90,13 @@ class LineWriter:
             works = self._write_all(b"".join([lines for lines, _ in taken]))
             with self._changed:
                 if works and self._untold and not self._waiting:
-                    # nobody may log for a long time: the gap is told behind what came before it
+                    # Report the gap now, because the next line may not come for a long time.
                     self._put(self._gap(self._untold), 1)
                     self._untold = 0
                 self._changed.notify_all()
 
     def _write_all(self, lines: bytes) -> bool:
-        """Write piece by piece; a piece that the stream refuses is lost. Answers whether the last one was taken."""
+        """Write the lines in chunks, dropping any chunk that fails. Return whether the last one succeeded."""
         works = True
         for piece in _pieces(lines):
             works = self._write_piece(piece)
@@ -113,7 +111,7 @@ class LineWriter:
             try:
                 piece = piece[os.write(self._descriptor, piece) :]
             except BlockingIOError:
-                # somebody who shares the stream has made it so: then waiting is for this side
+                # Another process that shares the stream has made it non-blocking.
                 self._await_room()
             except OSError:
                 return False
@@ -126,7 +124,7 @@ class LineWriter:
 
 
 def _pieces(lines: bytes) -> Iterator[bytes]:
-    """Whole lines, as many as one write may have; a longer one alone."""
+    """Split complete lines into chunks that can be written atomically. A longer line is its own chunk."""
     start = 0
     while len(lines) - start > PIECE_BYTES:
         end = lines.rfind(b"\n", start, start + PIECE_BYTES)

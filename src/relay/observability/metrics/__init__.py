@@ -1,10 +1,6 @@
-"""Numbers, lines and spans: everything that Relay tells about itself, made from what happens in it.
+"""Prometheus metrics, aggregated across the worker processes of one instance.
 
-Owns the names of metrics (`names`), how several workers keep and show one set of numbers (`layout`, `slots`,
-`roster`, `registry`, `exposition`), what each happening counts (`counting`), log lines (`lines`, `logs`, `writing`,
-`redaction`) and their words (`glossary`), and spans (`spans`, `otlp`). It leaves to the loops what happens, and to the
-HTTP rooms serving it. Invariant: a label is a member of a closed enum or a consumer's name; neither a line nor a span
-holds a credential; and nothing here makes whoever tells something wait.
+Every label value comes from an enum or is an endpoint's name. Recording a metric never blocks.
 """
 
 from relay.observability.metrics.definitions import reference

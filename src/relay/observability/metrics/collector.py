@@ -1,8 +1,7 @@
-"""From what happens to numbers: what each kind of `Happening` adds, and to what.
+"""Update metrics from telemetry events.
 
-Owns that table. It runs on the hot path, so a batch is counted in one pass, straight into the cells.
-Invariant: every kind of happening is either counted here or listed as not counted; nothing here waits or
-raises. What feeds only metrics of the other process is left alone.
+This runs on the hot path, so it writes directly to the cells and never blocks or raises. Every event class either has a
+handler or is listed in `NOT_COUNTED`. Events that affect only another process's metrics are ignored.
 """
 
 from __future__ import annotations
@@ -22,12 +21,12 @@ from relay.observability.metrics.layout import Labels, Layout
 
 NOT_COUNTED: frozenset[type[t.Happening]] = frozenset(
     {
-        t.EventsAccepted,  # counted where the batch is committed; what matched no rule, as a dead letter
-        t.QuorumLost,  # what it kept out is counted event by event
+        t.EventsAccepted,  # Counted at commit. Unrouted events are counted as dead letters.
+        t.QuorumLost,  # The failed events are counted individually.
         t.QuorumRegained,
         t.DeliveriesClaimed,
-        t.SendsFailedHere,  # counted as deliveries handed back
-        t.BreakerMoved,  # counted in the report: a breaker is the lane's, not the process's
+        t.SendsFailedHere,  # Counted as hand-backs.
+        t.BreakerMoved,  # Breaker state is shared, so it comes from the queue measurement.
         t.LaneHeld,
         t.EndpointDisabled,
         t.LoopCrashed,
@@ -38,13 +37,13 @@ NOT_COUNTED: frozenset[type[t.Happening]] = frozenset(
         t.ProcessStopped,
     }
 )
-"""Kinds that move no number; they are for lines and tests."""
+"""The event classes that do not affect any metric."""
 
 _Handler = Callable[[Any], None]
 
 
 class Counting:
-    """The listener that counts into a worker's cells. Not for several threads at once."""
+    """The listener that updates one worker's metric cells. It is not thread-safe."""
 
     def __init__(self, layout: Layout, values: memoryview[float], roster: Roster, clock: Callable[[], float]) -> None:
         self._layout = layout
@@ -58,24 +57,23 @@ class Counting:
         put_out(layout, values)
 
     def __call__(self, happening: t.Happening) -> None:
-        """Count what happened."""
         handler = self._handlers.get(type(happening))
         if handler is not None:
             handler(happening)
 
     def stop(self) -> None:
-        """Count nothing any more; whoever still emits while the process ends is not disturbed."""
+        """Ignore all further events, so that emitting during shutdown is safe."""
         self._handlers = {}
 
     def introduce(self, consumers: Iterable[str]) -> None:
-        """Give consumers their series, at zero, before anything happens to them."""
+        """Create each endpoint's series with a value of zero."""
         for consumer in consumers:
             if self._roster.is_full:
                 break
             self._roster.number(consumer)
 
     def table(self) -> dict[type[t.Happening], tuple[_Handler, frozenset[Metric]]]:
-        """What counts each kind, and the metrics that it feeds."""
+        """Return each event class's handler and the metrics that it updates."""
         return {
             t.RequestRefused: (self._refused, frozenset({definitions.GATEWAY_REJECTS})),
             t.RequestFailed: (self._failed, frozenset({definitions.GATEWAY_FAILURES})),
@@ -127,8 +125,10 @@ class Counting:
             self._values[cell + 1] = self._clock()
 
     def _observe(self, metric: Metric, times: Sequence[float]) -> None:
-        """Count times into a histogram. Two machines' clocks may make one negative; it counts as none at all,
-        since a sum that falls would look like a restart."""
+        """Add durations to a histogram.
+
+        A negative duration caused by clock skew counts as zero, because a decreasing sum would look like a restart.
+        """
         values, bounds, first = self._values, metric.bounds, self._layout.cell(metric)
         total = 0.0
         for seconds in times:
@@ -236,8 +236,10 @@ class Counting:
         self._values[self._layout.reported_at] = self._clock()
 
     def _put_per_consumer(self, metric: Metric, counts: Iterable[tuple[str, int]]) -> None:
-        """Set the gauge of every consumer, 0 where `counts` has none; each is written once, so that a reader
-        in between sees the old number or the new one."""
+        """Set a gauge for every endpoint, using 0 for those not in `counts`.
+
+        Each cell is written once, so a concurrent reader sees either the old value or the new one.
+        """
         totals: dict[int, int] = {}
         for consumer, count in counts:
             number = self._roster.number(consumer)
@@ -277,7 +279,7 @@ class Counting:
         self._add(definitions.LOOP_HELD_UP, 1, (happening.loop,))
 
     def _started(self, happening: t.LoopStarted) -> None:
-        """A loop that has not succeeded yet is silent since its start, not since 1970."""
+        """Use the start time until the loop's first success, so that it does not appear stalled since 1970."""
         if not self._values[self._layout.cell(definitions.LOOP_SUCCESS, (happening.loop,))]:
             self._put(definitions.LOOP_SUCCESS, self._clock(), (happening.loop,))
 
@@ -286,8 +288,7 @@ class Counting:
 
 
 def put_out(layout: Layout, values: memoryview[float]) -> None:
-    """Put out what a worker that held this slot would still seem to have in hand or to report. Its counters
-    stay, and so do times of success: they are true whoever was there."""
+    """Reset the in-flight and queue gauges that a slot's previous worker left. Counters and timestamps are kept."""
     for metric in definitions.exported_by(layout.process):
         if metric.kind is Kind.GAUGE and metric.merge is Merge.SUM:
             values[layout.cell(metric)] = 0.0

@@ -1,10 +1,8 @@
-"""The consumers that have series of their own, numbered in the order in which they were first seen.
+"""Assign a stable index to each endpoint that has its own metric series.
 
-Owns the numbering, which all workers of one instance share through a file. There is no lock, since a worker
-that is stopped while it holds one would stop them all: each appends the name it misses in one write, then
-reads the file again, and the first line with that name is the number. Invariant: a number, once given, is
-never another consumer's for as long as the file lives, and no more names are numbered than the roster may
-hold.
+The workers of an instance share the assignments through a file. There is no lock, because a worker that stalled while
+holding one would block the others. Instead, a worker appends a missing name in a single write and rereads the file, and
+the name's first occurrence determines its index. An index is never reassigned while the file exists.
 """
 
 from __future__ import annotations
@@ -19,7 +17,7 @@ FILE = "consumers.jsonl"
 
 
 class Roster:
-    """The names and their numbers. Without a folder, the roster of a process that is alone."""
+    """Maps up to `limit` endpoint names to indexes. Without a directory, the mapping is local to the process."""
 
     def __init__(self, limit: int, folder: Path | None = None) -> None:
         self._limit = limit
@@ -30,16 +28,16 @@ class Roster:
 
     @property
     def numbers(self) -> dict[str, int]:
-        """The consumers known so far, with their numbers. To be read, not changed."""
+        """The known endpoint names and their indexes. Do not modify the result."""
         return self._numbers
 
     @property
     def is_full(self) -> bool:
-        """Whether any further consumer is one of the others."""
+        """Whether new endpoints are counted under `other`."""
         return len(self._numbers) >= self._limit
 
     def number(self, consumer: str) -> int:
-        """The consumer's number, given now if it had none; the limit itself stands for all the others."""
+        """Return the endpoint's index, assigning one if needed. The index `limit` stands for `other`."""
         known = self._numbers.get(consumer)
         if known is not None:
             return known
@@ -47,13 +45,12 @@ class Roster:
             return self._limit
         try:
             self._enter(consumer)
-        except OSError:  # a full disk must not stop deliveries: one of the others until the next try
+        except OSError:  # A full disk must not stop deliveries. Use `other` until the next try.
             return self._limit
         return self._numbers.get(consumer, self._limit)
 
     def refresh(self) -> None:
-        """Learn what other workers have entered. A line that is still being written waits for the next
-        time."""
+        """Load the names that other workers have added, skipping an incomplete last line."""
         if self._path is None or not self._path.exists():
             return
         with self._path.open("rb") as file:
@@ -64,7 +61,7 @@ class Roster:
             self._learn(line)
 
     def _enter(self, consumer: str) -> None:
-        """The line begins with a line break too: it ends what a killed worker may have left unfinished."""
+        """Append a name. The leading newline ends any partial line that a killed worker left."""
         if self._path is None:
             self._numbers[consumer] = len(self._numbers)
             return
@@ -80,6 +77,6 @@ class Roster:
         try:
             name = json.loads(line)
         except ValueError:
-            return  # blank, or cut short when its writer was killed: nobody has that number
+            return  # The line is blank, or its writer was killed before finishing it.
         if isinstance(name, str) and name not in self._numbers and not self.is_full:
             self._numbers[name] = len(self._numbers)

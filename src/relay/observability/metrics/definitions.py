@@ -1,8 +1,6 @@
-"""The one table of metrics: name, kind, meaning, labels with all their values, and who exports each.
+"""The definition of every metric.
 
-Owns what exists. How a number is kept is `layout`'s, what moves it is `counting`'s. Invariant: every label
-but `consumer` is closed, so every series is known, and stands at its start value, before anything has
-happened.
+All labels except `consumer` have a fixed set of values, so their series exist from startup.
 """
 
 from __future__ import annotations
@@ -21,11 +19,11 @@ from relay.domain.telemetry.maintenance import DayTable
 
 CONSUMER = "consumer"
 OTHER = "other"
-"""The consumer under whose name all those are summed for which no series of their own are left."""
+"""The `consumer` label value shared by all endpoints beyond the series limit."""
 
 
 class Kind(StrEnum):
-    """What a metric is to Prometheus."""
+    """A Prometheus metric type."""
 
     COUNTER = "counter"
     GAUGE = "gauge"
@@ -33,19 +31,19 @@ class Kind(StrEnum):
 
 
 class Merge(StrEnum):
-    """How the worker processes of one instance make one number of theirs."""
+    """How the values of an instance's workers are combined."""
 
     SUM = "sum"
     MAX = "max"
     LATEST = "latest"
-    """The one that was set last."""
+    """The most recently set value."""
     REPORT = "report"
-    """What the holder of the reporting lock says; nobody else in the whole installation says anything."""
+    """The value from the one process in the installation that holds the reporting lock."""
 
 
 @dataclass(frozen=True, slots=True)
 class Label:
-    """A label with its values; `values` is None for the one label that is not closed, the consumer's name."""
+    """A label and its possible values. `values` is None for `consumer`, whose values are endpoint names."""
 
     name: str
     values: tuple[str, ...] | None
@@ -53,10 +51,10 @@ class Label:
 
 @dataclass(frozen=True, slots=True)
 class Metric:
-    """One metric. `about` is its help text, a clause without a full stop.
+    """A metric definition. `description` is its help text, without a final period.
 
-    `bounds` are a histogram's upper bounds but for infinity. `extra` names series that exist beside those
-    which `labels` make. `unreported` is a reported gauge's value where this instance has nothing to say.
+    `bounds` are a histogram's finite upper bounds. `extra` lists series in addition to the combinations of `labels`.
+    `unreported` is a `REPORT` gauge's value when this instance does not hold the reporting lock.
     """
 
     name: str
@@ -71,7 +69,7 @@ class Metric:
 
     @property
     def has_consumer(self) -> bool:
-        """Whether there is one set of series per consumer."""
+        """Whether the metric has separate series for each endpoint."""
         return bool(self.labels) and self.labels[0].values is None
 
 
@@ -80,14 +78,14 @@ _DISPATCHER = frozenset({Process.DISPATCHER})
 _BOTH = _GATEWAY | _DISPATCHER
 
 _COMMIT = (0.001, 0.002, 0.003, 0.005, 0.0075, 0.01, 0.015, 0.02, 0.03, 0.05, 0.075, 0.1, 0.175, 0.25, 0.5, 1.0)
-"""Fine where it matters: the alerts stand at 30 and 50 ms, the default timeout at 250."""
+"""These are dense around the alert thresholds (30 and 50 ms) and the default timeout (250 ms)."""
 _REQUEST = (0.001, 0.0025, 0.005, 0.01, 0.015, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0)
 _SEND = (0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0, 60.0)
 _DELIVERY = (
     *(0.005, 0.01, 0.015, 0.025, 0.05, 0.075, 0.1, 0.15, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0),
     *(60.0, 300.0, 900.0, 1800.0, 3600.0, 86_400.0),
 )
-"""From a healthy endpoint's milliseconds to the days of a patient retry policy."""
+"""These range from a healthy endpoint's milliseconds to a long retry policy's days."""
 _WAIT = (0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0)
 
 
@@ -116,49 +114,52 @@ def _seconds(name: str, processes: frozenset[Process], bounds: tuple[float, ...]
 
 
 GATEWAY_REJECTS = _counter(
-    "gateway_rejects_total", _GATEWAY, "Requests refused before anything was stored", _closed("reason", RejectReason)
+    "gateway_rejects_total",
+    _GATEWAY,
+    "Requests rejected because of a client error, before anything was stored",
+    _closed("reason", RejectReason),
 )
 GATEWAY_FAILURES = _counter(
     "gateway_failures_total",
     _GATEWAY,
-    "Events turned away for no fault of their sender's, by the code of the answer",
+    "Events not accepted because of a server-side error, by error code",
     _closed("reason", FailureReason),
 )
 GATEWAY_REQUEST = _seconds(
-    "gateway_request_seconds", _GATEWAY, _REQUEST, "Ingest requests, from arrival to answer, whatever the answer"
+    "gateway_request_seconds", _GATEWAY, _REQUEST, "Duration of ingest requests, for all response statuses"
 )
 JOURNAL_COMMIT = _seconds(
-    "journal_commit_seconds", _GATEWAY, _COMMIT, "Events, from acceptance to the proof that the quorum has them"
+    "journal_commit_seconds", _GATEWAY, _COMMIT, "Time from accepting an event until the quorum confirmed it"
 )
 JOURNAL_QUORUM_FAILURES = _counter(
-    "journal_quorum_failures_total", _GATEWAY, "Appends that were not proved to be on the quorum in time"
+    "journal_quorum_failures_total", _GATEWAY, "Journal appends that the quorum did not confirm in time"
 )
 JOURNAL_CANNOT_WRITE = _counter(
     "journal_cannot_write_total",
     _GATEWAY,
-    "Appends that the database refused because it cannot write: its disk is full, or it is a standby",
+    "Journal appends that the database rejected because its disk is full or it is a standby",
 )
-JOURNAL_BATCH = _gauge("journal_batch_size", _GATEWAY, Merge.LATEST, "Events of the latest journal append")
+JOURNAL_BATCH = _gauge("journal_batch_size", _GATEWAY, Merge.LATEST, "Events in the latest journal append")
 IDEMPOTENT_REPLAYS = _counter(
-    "idempotent_replays_total", _GATEWAY, "Requests answered with the stored answer of an earlier one"
+    "idempotent_replays_total", _GATEWAY, "Duplicate requests that received the original request's response"
 )
 JOURNAL_DURABILITY = _gauge(
     "journal_durability",
     _GATEWAY,
     Merge.LATEST,
-    "Copies that a 202 waits for (confirmed), and copies that there are (of)",
+    "Copies that a 202 waits for (confirmed), and total copies (of)",
     _closed("what", ("confirmed", "of")),
 )
 
 QUEUE_DEPTH = _report(
     "relay_queue_depth",
-    "Deliveries in the database by status, without those that are done",
+    "Deliveries by status, excluding delivered ones",
     _closed("status", (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStatus.DEAD)),
 )
 QUEUE_AGE = Metric(
     "relay_queue_oldest_pending_age_seconds",
     Kind.GAUGE,
-    "How late the earliest due delivery is; 0 when some are pending but none is due, NaN when none is pending",
+    "Lag of the oldest due delivery; 0 if none of the pending deliveries is due, NaN if none is pending",
     _DISPATCHER,
     merge=Merge.REPORT,
     unreported=nan,
@@ -172,116 +173,118 @@ ATTEMPTS = _counter(
 DEFERRED = _counter(
     "relay_deliveries_deferred_total",
     _DISPATCHER,
-    "Times that a gate made deliveries wait, by gate",
+    "Times that an endpoint limit deferred deliveries, by reason",
     _closed("reason", DeferralReason),
 )
 HANDED_BACK = _counter(
     "relay_deliveries_handed_back_total",
     _DISPATCHER,
-    "Claimed deliveries that went back unsent, their attempts unspent, by reason",
+    "Claimed deliveries returned to the queue without using an attempt, by reason",
     _closed("reason", HandBackReason),
 )
 DELIVERY = _seconds(
     "relay_delivery_seconds",
     _BOTH,
     _DELIVERY,
-    "Deliveries, from the acceptance of the event to its ack; explicit acks count at the gateway",
+    "Time from accepting an event until a delivery was acknowledged; the gateway counts explicit acks",
 )
-SEND = _seconds("relay_send_seconds", _DISPATCHER, _SEND, "Attempts, from the hand-over to the network to their end")
-IN_FLIGHT = _gauge("relay_in_flight", _DISPATCHER, Merge.SUM, "Requests under way")
+SEND = _seconds("relay_send_seconds", _DISPATCHER, _SEND, "Duration of outgoing requests")
+IN_FLIGHT = _gauge("relay_in_flight", _DISPATCHER, Merge.SUM, "Outgoing requests in flight")
 GLOBAL_WAIT = _seconds(
-    "relay_global_wait_seconds", _DISPATCHER, _WAIT, "Waits for room in a process's limit of requests in flight"
+    "relay_global_wait_seconds", _DISPATCHER, _WAIT, "Time spent waiting for a concurrency slot in a dispatcher process"
 )
 RETRIES = _counter("relay_retries_scheduled_total", _DISPATCHER, "Retries scheduled")
-BREAKER_OPEN = _report("relay_breaker_open", "1 while the consumer's breaker is open or half-open", *_per_consumer())
-LEASES_REAPED = _counter(
-    "relay_leases_reaped_total", _DISPATCHER, "Deliveries taken back from workers whose lease had run out"
+BREAKER_OPEN = _report(
+    "relay_breaker_open", "1 while the endpoint's circuit breaker is open or half-open", *_per_consumer()
 )
+LEASES_REAPED = _counter("relay_leases_reaped_total", _DISPATCHER, "Deliveries requeued after their lease expired")
 LEASES_EXPIRED = _report(
-    "relay_leases_expired", "Deliveries in flight whose lease has run out and that no reaper has taken back yet"
+    "relay_leases_expired", "In-flight deliveries whose lease has expired and that have not been requeued yet"
 )
 LEASES_LOST = _counter(
-    "relay_leases_lost_total", _DISPATCHER, "Outcomes that came after their lease was another's, and changed nothing"
+    "relay_leases_lost_total", _DISPATCHER, "Outcomes that had no effect because their lease was lost"
 )
 DEFAULT_PARTITION = _report(
-    "relay_attempt_default_partition_rows", "Attempts in the default partition, which is meant to be empty"
+    "relay_attempt_default_partition_rows", "Attempts in the default partition, which should be empty"
 )
 JOURNAL_DEFAULT_PARTITION = _report(
     "relay_journal_default_partition_rows",
-    "Events in the default partition, which is meant to be empty: a gateway's clock may be days off",
+    "Events in the default partition, which should be empty; check the gateways' clocks if it is not",
 )
 PARTITIONS_AHEAD = _report(
     "relay_partitions_ahead",
-    "Days to come that have their partition, without one missing: 14 are made, and made anew each minute",
+    "Consecutive future days that have a partition; Relay keeps 14 and checks every minute",
     _closed("table", DayTable),
 )
 DAYS_DROPPED = _counter(
-    "relay_partitions_dropped_total", _DISPATCHER, "Days that were dropped for their age", _closed("table", DayTable)
+    "relay_partitions_dropped_total", _DISPATCHER, "Daily partitions dropped by retention", _closed("table", DayTable)
 )
 EVENTS_PRUNED = _counter(
-    "relay_events_pruned_total", _DISPATCHER, "Events that went for their age, with their receipts and deliveries"
+    "relay_events_pruned_total", _DISPATCHER, "Events deleted by retention, with their receipts and deliveries"
 )
 LOOP_HELD_UP = _counter(
     "relay_loop_held_up_total",
     _DISPATCHER,
-    "Rounds of a loop that were skipped for others' locks or an absent database, and are tried again",
+    "Loop iterations skipped because of lock contention or a database outage",
     _closed("loop", Loop),
 )
 LOOP_SUCCESS = _gauge(
     "relay_loop_last_success_timestamp_seconds",
     _DISPATCHER,
     Merge.MAX,
-    "Unix time of the loop's last success, or of its first start before there was one; 0 if it does not run",
+    "Unix time of the loop's last success, or of its start if it has not succeeded yet; 0 if it is not running",
     _closed("loop", Loop),
 )
 CLOCK_SKEW = _gauge(
     "relay_clock_skew_seconds",
     _BOTH,
     Merge.LATEST,
-    "By how much this machine's clock is ahead of the database's; negative where it is behind",
+    "Seconds by which the local clock is ahead of the database's; negative if it is behind",
 )
 BROKER_MODE = _gauge(
-    "relay_broker_mode", _DISPATCHER, Merge.LATEST, "1 while deliveries come through the broker, 0 while polling"
+    "relay_broker_mode", _DISPATCHER, Merge.LATEST, "1 while the dispatcher uses the broker, 0 while it polls"
 )
 BROKER_EMPTIED = _counter(
-    "relay_broker_emptied_total", _DISPATCHER, "Times that the broker had lost what it held, as this process found it"
+    "relay_broker_emptied_total", _DISPATCHER, "Times that this process found that the broker had lost its data"
 )
 BROKER_ENTRIES_DROPPED = _counter(
-    "relay_broker_entries_dropped_total", _DISPATCHER, "Entries of the broker's stream that Relay could not read"
+    "relay_broker_entries_dropped_total", _DISPATCHER, "Invalid entries removed from the broker's stream"
 )
 BROKER_STRANGERS = _counter(
     "relay_broker_strangers_total",
     _DISPATCHER,
-    "Deliveries that the broker named and that are not in this database; looked at now and then",
+    "Deliveries announced by the broker that are not in this database (sampled)",
 )
 UNACCOUNTED = _report("relay_unaccounted_deliveries", "Deliveries that the last verification could not account for")
-DLQ_DEPTH = _report("dlq_depth", "Dead letters that wait for a person", *_per_consumer())
+DLQ_DEPTH = _report("dlq_depth", "Deliveries in the dead-letter queue", *_per_consumer())
 DLQ_INFLOW = Metric(
     "dlq_inflow_total",
     Kind.COUNTER,
-    "Deliveries that became dead letters, by reason; no_route has no consumer",
+    "Deliveries moved to the dead-letter queue, by reason; no_route has an empty consumer label",
     _BOTH,
     _per_consumer(_closed("reason", (reason for reason in DeadReason if reason is not DeadReason.NO_ROUTE))),
     extra=(("", DeadReason.NO_ROUTE.value),),
 )
 RECEIPTS_OPEN_AGE = _report(
     "receipts_open_age_seconds",
-    "Age of the oldest open receipt with a delivery still owed inside its retry window or ack deadline, to an endpoint"
-    " that is active",
+    (
+        "Age of the oldest open receipt with a delivery to an active endpoint that is within its retry window or "
+        "ack deadline"
+    ),
     _closed("stat", ("max",)),
 )
 RECEIPTS_CLOSED = _counter(
-    "receipts_closed_total", _BOTH, "Receipts closed, by how", _closed("outcome", ReceiptOutcome)
+    "receipts_closed_total", _BOTH, "Receipts closed, by outcome", _closed("outcome", ReceiptOutcome)
 )
-WORKERS_LOST = _counter(
-    "relay_workers_lost_total", _BOTH, "Workers that ended without being told to, and were replaced"
+WORKERS_LOST = _counter("relay_workers_lost_total", _BOTH, "Workers that exited unexpectedly and were replaced")
+RECEIPTS_REDRIVEN = _counter("receipts_redriven_total", _BOTH, "Receipts re-driven, on request or by the reconciler")
+SPANS_DROPPED = _counter(
+    "relay_spans_dropped_total", _BOTH, "Spans dropped because the collector was unavailable or too slow"
 )
-RECEIPTS_REDRIVEN = _counter("receipts_redriven_total", _BOTH, "Receipts sent again, on demand or by the reconciler")
-SPANS_DROPPED = _counter("relay_spans_dropped_total", _BOTH, "Spans that the collector did not take, or not in time")
 LOG_LINES_DROPPED = _counter(
     "relay_log_lines_dropped_total",
     _BOTH,
-    "Log lines that were not written, since whoever reads the log takes none, or its disk is full",
+    "Log lines dropped because the reader was too slow or the disk was full",
 )
 
 TABLE: tuple[Metric, ...] = (
@@ -330,16 +333,15 @@ TABLE: tuple[Metric, ...] = (
     LOG_LINES_DROPPED,
     SPANS_DROPPED,
 )
-"""All of them, in the order of the documentation."""
+"""Every metric, in documentation order."""
 
 
 def exported_by(process: Process) -> tuple[Metric, ...]:
-    """The metrics that a process of this kind exports."""
     return tuple(metric for metric in TABLE if process in metric.processes)
 
 
 def reference() -> str:
-    """The metrics as Markdown tables, one for each process, for `docs/metrics.md`."""
+    """Return one Markdown table of metrics per process, for the documentation."""
     return "\n".join(line for process in Process for line in _section(process)).strip() + "\n"
 
 

@@ -1,8 +1,6 @@
-"""From the workers' numbers to what Prometheus reads: merged into one truth per instance, in either text
-format.
+"""Merge the workers' metrics and render them in the Prometheus or OpenMetrics text format.
 
-Owns the merging; the formats and the choice between them are prometheus_client's. Invariant: whichever
-worker is asked, and however often, the answer is about all of them, and no counter in it ever goes back.
+Any worker returns the totals for the whole instance, and counters never decrease between scrapes.
 """
 
 from __future__ import annotations
@@ -20,12 +18,10 @@ from relay.observability.metrics.definitions import OTHER, Kind, Merge, Metric, 
 from relay.observability.metrics.layout import Labels, Layout, closed_series
 
 Numbers = Sequence[float]
-"""One worker's cells."""
 
 
 class Instance(Collector):
-    """The numbers of all workers of one instance at one moment (at least one), and the consumers in the
-    order of their numbers."""
+    """A snapshot of the cells of one or more workers. `consumers` lists the endpoint names in index order."""
 
     def __init__(self, layout: Layout, workers: Sequence[Numbers], consumers: Sequence[str]) -> None:
         self._layout = layout
@@ -35,7 +31,6 @@ class Instance(Collector):
         self._reporter = max(workers, key=lambda worker: worker[layout.reported_at])
 
     def collect(self) -> Iterator[Family]:
-        """Every metric of the process, with every series it has."""
         for metric in exported_by(self._layout.process):
             if metric.kind is Kind.HISTOGRAM:
                 yield self._histogram(metric)
@@ -46,7 +41,7 @@ class Instance(Collector):
                 yield family
 
     def _series(self, metric: Metric) -> Iterator[tuple[Labels, int]]:
-        """The label values of every series with its first cell."""
+        """Yield the label values and first cell of each series."""
         for labels in () if metric.has_consumer else closed_series(metric):
             yield labels, self._layout.cell(metric, labels)
         for labels in metric.extra:
@@ -85,7 +80,7 @@ def _family(metric: Metric) -> CounterMetricFamily | GaugeMetricFamily:
 
 
 def render(instance: Instance, accept: str) -> tuple[str, bytes]:
-    """The content type and the text, in the format that the `Accept` header asks for."""
+    """Return the content type and body in the format that the `Accept` header requests."""
     registry = CollectorRegistry(auto_describe=False)
     registry.register(instance)
     encode, content_type = choose_encoder(accept)

@@ -1,12 +1,10 @@
-"""Where each number stands: a fixed row of doubles for one process, the same in all of its workers.
+"""Map each metric series to a position in a fixed array of doubles (cells).
 
-Owns the addresses. Since labels are closed, every series has its cells before anything happens; consumers,
-the one open label, have a stretch of equal rows behind them, one per consumer in the order of the `Roster`,
-and one more for `other`. Invariant: the addresses follow from the table of names, the process and the number
-of consumer rows alone, and `fingerprint` changes whenever they could.
+Series with fixed labels come first. They are followed by one row per endpoint, in index order, and one row for `other`.
+Positions depend only on the metric definitions, the process role and the number of endpoint rows.
 
-A counter and a gauge take one cell; a gauge of which the latest counts takes two, the second for the time at
-which it was set; a histogram takes one per bound, one for what is beyond, and one for the sum.
+A counter or gauge takes one cell. A `LATEST` gauge takes a second cell for its update time. A histogram takes one cell
+per bound, one for +Inf and one for the sum.
 """
 
 from __future__ import annotations
@@ -25,23 +23,22 @@ CELL_BYTES = 8
 
 
 def cells_of(metric: Metric) -> int:
-    """How many cells one series of the metric takes."""
     if metric.kind is Kind.HISTOGRAM:
         return len(metric.bounds) + 2
     return 2 if metric.merge is Merge.LATEST else 1
 
 
 def closed_series(metric: Metric) -> Iterator[Labels]:
-    """The label values of all series that the closed labels make; without the consumer's where it has one."""
+    """Yield every combination of a metric's label values, excluding the `consumer` label."""
     closed = metric.labels[1:] if metric.has_consumer else metric.labels
     yield from product(*(label.values or () for label in closed))
 
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """The addresses of one process's series. `consumers` is how many consumers have rows of their own.
+    """The cell positions for one process role. `consumers` is the number of endpoint rows.
 
-    `reported_at` holds the time of the latest report of the queue, 0 where this worker reports nothing.
+    The cell at `reported_at` holds the time of this worker's latest queue measurement, or 0 if it is not reporting.
     """
 
     process: Process
@@ -53,36 +50,36 @@ class Layout:
     _in_row: dict[tuple[str, Labels], int] = field(repr=False)
 
     def cell(self, metric: Metric, labels: Labels = ()) -> int:
-        """The first cell of a series that has no consumer, or is one of the metric's `extra`."""
+        """Return the first cell of a series that has no `consumer` label or is one of the metric's `extra` series."""
         return self._series[metric.name, labels]
 
     def in_row(self, metric: Metric, labels: Labels = ()) -> int:
-        """The cell's place in each consumer's row; `labels` are without the consumer."""
+        """Return a series' offset within an endpoint's row. `labels` excludes the `consumer` label."""
         return self._in_row[metric.name, labels]
 
     def row(self, consumer: int) -> int:
-        """Where a consumer's row begins, by its number in the roster; the last number is `other`."""
+        """Return the first cell of the row for an endpoint index."""
         return self.rows_at + consumer * self.row_cells
 
     @property
     def other(self) -> int:
-        """The number of the row that all consumers without one share."""
+        """The index of the row shared by all endpoints beyond the limit."""
         return self.consumers
 
     @property
     def size(self) -> int:
-        """How many cells there are."""
+        """The total number of cells."""
         return self.row(self.consumers + 1)
 
     @property
     def fingerprint(self) -> bytes:
-        """32 bytes that are the same for two layouts whose addresses are."""
+        """A 32-byte hash that changes whenever any position changes."""
         addresses = (self.process.value, self.consumers, self.rows_at, self.row_cells, self._series, self._in_row)
         return sha256(repr(addresses).encode()).digest()
 
 
 def lay_out(process: Process, consumers: int) -> Layout:
-    """The layout of a process in which so many consumers have series of their own."""
+    """Build the layout for a process role with the given number of endpoint rows."""
     series: dict[tuple[str, Labels], int] = {}
     in_row: dict[tuple[str, Labels], int] = {}
     reported_at, at, row_at = 0, 1, 0

@@ -1,8 +1,4 @@
-"""From what a process serves at `/metrics` back to numbers, for whoever looks without a Prometheus.
-
-Owns the reading, and what two readings say together. The format is prometheus_client's. Invariant: a counter that
-begins anew, since its process did, counts from zero and never takes anything away.
-"""
+"""Parse `/metrics` output, so that tools can compute rates and quantiles without Prometheus."""
 
 from __future__ import annotations
 
@@ -20,27 +16,27 @@ Series = Mapping[LabelValues, float]
 
 
 class NotMetrics(ValueError):
-    """The text is none of the format."""
+    """The text is not in the Prometheus exposition format."""
 
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """The numbers of one process at a moment: each sample's series by the values of its labels, in their order."""
+    """One scrape of a process, keyed by sample name and then by label values."""
 
     samples: Mapping[str, Series]
 
     def of(self, metric: Metric) -> Series:
-        """The series of a counter or a gauge, or how many there were of each of a histogram's; empty if it has none."""
+        """Return the series of a counter or gauge, or a histogram's counts. The result is empty if there are none."""
         name = f"{metric.name}_count" if metric.kind is Kind.HISTOGRAM else metric.name
         return self.samples.get(name, {})
 
     def buckets(self, metric: Metric) -> Series:
-        """A histogram's cumulated counts by their upper bounds."""
+        """Return a histogram's cumulative counts by upper bound."""
         return self.samples.get(f"{metric.name}_bucket", {})
 
 
 def read(text: str) -> Reading:
-    """The numbers of a whole text. Raises `NotMetrics`."""
+    """Parse a `/metrics` response, or raise `InvalidMetrics`."""
     samples: defaultdict[str, dict[LabelValues, float]] = defaultdict(dict)
     try:
         for family in text_string_to_metric_families(text):
@@ -52,7 +48,7 @@ def read(text: str) -> Reading:
 
 
 def grown(before: Series, after: Series) -> dict[LabelValues, float]:
-    """By how much each counter grew from one reading to the next; one that is new counts whole."""
+    """Return each counter's increase between two scrapes. A new or reset counter counts from zero."""
     grew = {}
     for labels, value in after.items():
         was = before.get(labels, 0.0)
@@ -61,10 +57,10 @@ def grown(before: Series, after: Series) -> dict[LabelValues, float]:
 
 
 def quantile(share: float, counts: Sequence[tuple[float, float]]) -> float | None:
-    """The value below which that share of what was counted lies, as `histogram_quantile` reckons it.
+    """Estimate a quantile in the same way as PromQL's `histogram_quantile`.
 
-    `counts` are cumulated, by rising upper bounds, the last of them infinite. None where nothing was counted; infinite
-    where it lies above the last finite bound.
+    `counts` holds (upper bound, cumulative count) pairs in ascending order, ending with infinity. The result is None
+    for an empty histogram, and infinite if it is above the last finite bound.
     """
     whole = counts[-1][1] if counts else 0.0
     if not whole or isnan(whole):

@@ -1,9 +1,7 @@
-"""A process's metrics, put together: cells, roster, the listener that feeds them and the text that shows
-them.
+"""Record and expose a process's metrics.
 
-Owns the life of these parts. Several workers behind one port give one truth if they share a folder, each
-with a slot of its own: any of them, and their parent, can show the numbers of all. Invariant: two workers of
-one instance have the same process, folder and number of consumers.
+Workers that share a directory each write to their own slot, and any of them, or their parent, can expose the totals.
+All workers of an instance must use the same process role, directory and endpoint limit.
 """
 
 from __future__ import annotations
@@ -23,12 +21,11 @@ from relay.observability.metrics.slots import Cells, Slot, is_kept, read_all
 
 
 class Metrics:
-    """One worker's metrics. Without a slot it stands for itself alone.
+    """One worker's metrics. Without a slot, they are local to the process.
 
-    `consumers` is how many of them get series of their own; `clock` gives Unix time in seconds. The listener
-    and `introduce` belong to one thread; `exposition` may be called from any, and takes some milliseconds
-    per thousand consumers, so a loop with other work should hand it to a thread. Raises `OSError` if the
-    slot's folder is not there (see `prepare`) or its disk is full.
+    `consumers` is the number of endpoints that get their own series, and `clock` returns Unix time. Use `listener` and
+    `register_consumers` from a single thread. `exposition` is thread-safe and takes a few milliseconds per thousand
+    endpoints, so run it off the event loop. Raises `OSError` if the slot's directory is missing or the disk is full.
     """
 
     def __init__(
@@ -47,36 +44,39 @@ class Metrics:
 
     @property
     def listener(self) -> Listener:
-        """What turns happenings into numbers."""
+        """The listener that updates these metrics."""
         return self._counting
 
     def introduce(self, consumers: Iterable[str]) -> None:
-        """Give consumers their series, at zero, before anything happens to them."""
+        """Create each endpoint's series with a value of zero."""
         self._counting.introduce(consumers)
 
     def exposition(self, accept: str = "") -> tuple[str, bytes]:
-        """The content type and the text of all numbers of the instance, in the format that the `Accept`
-        header asks for: Prometheus text 0.0.4 unless it names OpenMetrics."""
+        """Return the content type and body for the whole instance.
+
+        The format is Prometheus text 0.0.4, unless the `Accept` header requests OpenMetrics.
+        """
         if self._folder is not None:
             return _expose(self._layout, self._folder, accept)
         workers = [array("d", self._cells.values)]
         return render(Instance(self._layout, workers, list(self._roster.numbers)), accept)
 
     def close(self) -> None:
-        """Let go of the slot. What was counted stays for the others and for a successor; what happens from now on is
-        not counted."""
+        """Stop recording and release the slot. Its values remain for the other workers and for a replacement."""
         self._counting.stop()
         self._cells.close()
 
 
 def expose(process: Process, folder: Path, *, consumers: int = 1000, accept: str = "") -> tuple[str, bytes]:
-    """The same text for one who holds no slot: the parent of the workers that count into the folder."""
+    """Return the content type and body for an instance, from a process without a slot, such as the parent."""
     return _expose(lay_out(process, consumers), folder, accept)
 
 
 def bury(process: Process, slot: Slot, *, consumers: int = 1000) -> None:
-    """Count the slot's worker as lost, and put out what it had in hand or reported: for its parent, before a
-    successor starts. What it counted stays. Raises `OSError`."""
+    """Count a slot's worker as lost and reset its live gauges, keeping its counters.
+
+    The parent calls this before it starts a replacement. May raise `OSError`.
+    """
     layout = lay_out(process, consumers)
     if is_kept(layout, slot):
         cells = Cells(layout, slot)
@@ -86,7 +86,7 @@ def bury(process: Process, slot: Slot, *, consumers: int = 1000) -> None:
 
 
 def _expose(layout: Layout, folder: Path, accept: str) -> tuple[str, bytes]:
-    """The roster is read first: whoever is in it has had cells before, and zero is a number too."""
+    """Read the labels before the cells, so that every listed endpoint has a value, even if it is zero."""
     roster = Roster(layout.consumers, folder)
     workers = list(read_all(folder, layout)) or [array("d", bytes(8 * layout.size))]
     return render(Instance(layout, workers, list(roster.numbers)), accept)

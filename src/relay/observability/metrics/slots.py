@@ -1,8 +1,7 @@
-"""The memory behind the numbers: one file of doubles per worker slot, mapped by whoever holds the slot.
+"""Store each worker's metrics in a memory-mapped file of doubles.
 
-Owns the files. A counter lives in its file and not in its process, so a worker killed at any moment loses
-nothing, and its successor in the slot counts on. A write is one aligned double, which no reader sees half
-done. Invariant: a folder holds one file per slot and one roster, however often workers come and go.
+Counters survive a killed worker, and its replacement continues from them. Each write is one aligned double, so readers
+never see a partial value. The directory holds one file per slot and one labels file, however often workers restart.
 """
 
 from __future__ import annotations
@@ -22,28 +21,25 @@ _PATTERN = "slot-*.cells"
 
 @dataclass(frozen=True, slots=True)
 class Slot:
-    """A worker's place among those of its instance: a folder that they share, and a number that no other
-    worker has at the same time and that a successor takes over."""
+    """A worker's metrics file: the instance's shared directory and a unique number that its replacement inherits."""
 
     folder: Path
     number: int
 
     @property
     def path(self) -> Path:
-        """The slot's file."""
         return self.folder / f"slot-{self.number}.cells"
 
 
 def prepare(folder: Path) -> None:
-    """Make the folder, or clear what an earlier instance left in it. For the parent, before any worker
-    starts."""
+    """Create the directory, or clear an earlier instance's files from it. Call this before starting any worker."""
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     for path in (*folder.glob(_PATTERN), folder / consumer_labels.FILE):
         path.unlink(missing_ok=True)
 
 
 class Cells:
-    """A worker's own numbers. Without a slot they live in the process. Not for several threads at once."""
+    """One worker's metric values. Without a slot, they are kept in process memory. It is not thread-safe."""
 
     def __init__(self, layout: Layout, slot: Slot | None = None) -> None:
         self._map = None if slot is None else _map(layout, slot)
@@ -52,7 +48,7 @@ class Cells:
         self.values = self._bytes.cast("d")
 
     def close(self) -> None:
-        """Let go of the file; what was counted stays in it. The cells cannot be used any more."""
+        """Unmap the file, which keeps its values. The cells cannot be used afterward."""
         self.values.release()
         self._bytes.release()
         if self._map is not None:
@@ -60,8 +56,10 @@ class Cells:
 
 
 def _map(layout: Layout, slot: Slot) -> mmap.mmap:
-    """Map the slot's file. Unless it has this layout it is made anew, written out in full: a full disk is an
-    error now, not a signal that kills the worker when it first touches some later page."""
+    """Map the slot's file, recreating it if it has a different layout.
+
+    The file is written out in full, so that a full disk raises an error now instead of causing SIGBUS later.
+    """
     size = HEADER_BYTES + layout.size * CELL_BYTES
     if not _fits(slot.path, layout):
         slot.path.write_bytes(layout.fingerprint + bytes(size - HEADER_BYTES))
@@ -77,12 +75,12 @@ def _fits(path: Path, layout: Layout) -> bool:
 
 
 def is_kept(layout: Layout, slot: Slot) -> bool:
-    """Whether the slot has a file of this layout."""
+    """Return whether the slot has a file with this layout."""
     return _fits(slot.path, layout)
 
 
 def read_all(folder: Path, layout: Layout) -> Iterator[array[float]]:
-    """The numbers of every slot of the folder. A file of another layout belongs to nobody any more."""
+    """Yield the cells of every slot, skipping stale files with a different layout."""
     for path in sorted(folder.glob(_PATTERN)):
         if _fits(path, layout):
             yield array("d", path.read_bytes()[HEADER_BYTES:])

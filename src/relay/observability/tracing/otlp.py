@@ -1,13 +1,13 @@
-"""How attempts and requests look as OpenTelemetry spans, and their way to a collector over HTTP.
+"""Build OpenTelemetry spans and export them over OTLP/HTTP.
 
-Owns the attributes, by the semantic conventions of HTTP, messaging and CloudEvents. A request that posts events is a
-SERVER span, with a PRODUCER span for what it stored; each attempt is a CONSUMER span from its claim until its outcome
-is recorded, and below it the CLIENT span of the request, whose id the endpoint gets as `traceparent`. An attempt goes
-on in the trace of its event and links to the span that published it. Invariant: no attribute holds a credential: urls
-are those that may be shown, what a sender wrote goes through `redaction`, and neither payloads nor headers nor the
-texts of errors are in any span.
+An ingest request is a SERVER span, with a PRODUCER span for the events that it stored. Each attempt is a CONSUMER span
+from its claim until its outcome is recorded. Its child is the CLIENT span, whose ID the endpoint receives in
+`traceparent`. An attempt continues its event's trace and links to the span that published the event.
 
-Importing this imports the OpenTelemetry SDK.
+Attributes follow the HTTP, messaging and CloudEvents semantic conventions. They never contain credentials, payloads,
+headers or error messages, and sender-supplied text is redacted.
+
+Importing this module imports the OpenTelemetry SDK.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ from relay.observability.logs.redaction import redact
 from relay.observability.tracing.spans import Seen
 
 SEND_SECONDS = 5.0
-"""What one request to the collector may take, further tries included."""
+"""Timeout for one export, including retries."""
 
 PATH = "/v1/traces"
 
@@ -59,7 +59,7 @@ _CLOUDEVENT = {
 
 
 class _Shape(NamedTuple):
-    """A span before it is one; times are nanoseconds since 1970."""
+    """The data needed to build a span. Times are Unix nanoseconds."""
 
     name: str
     kind: SpanKind
@@ -75,8 +75,7 @@ class _Shape(NamedTuple):
 
 
 class Collector:
-    """A collector that takes OTLP over HTTP. What else is to be said to it (headers, a certificate) it reads from the
-    SDK's own variables, `OTEL_EXPORTER_OTLP_*`."""
+    """Exports spans over OTLP/HTTP. Headers and certificates come from the `OTEL_EXPORTER_OTLP_*` variables."""
 
     def __init__(self, endpoint: str, *, process: str, version: str) -> None:
         base = endpoint.rstrip("/")
@@ -92,15 +91,15 @@ class Collector:
         self._scope = InstrumentationScope("relay", version)
 
     def send(self, seen: Sequence[Seen]) -> int:
-        """Make spans and send them; answers how many were lost."""
+        """Build and export spans. Return the number that were lost."""
         spans = [self._made(shape) for each in seen for shape in _shapes(each)]
         if not spans:
             return 0
         return 0 if self._exporter.export(spans) is SpanExportResult.SUCCESS else len(spans)
 
     def stop(self) -> None:
-        """Give up what is under way."""
-        self._exporter.shutdown()  # type: ignore[no-untyped-call]  # the SDK has no types there
+        """Abort any export in progress."""
+        self._exporter.shutdown()  # type: ignore[no-untyped-call] # the SDK does not annotate this method
 
     def _made(self, shape: _Shape) -> ReadableSpan:
         parent = shape.parent
@@ -252,7 +251,7 @@ def _of_event(event_type: str, event_id: str, forwarded: Sequence[tuple[str, str
 
 
 def _error_type(attempt: AttemptFact) -> str | None:
-    """Why it failed, in a word of few: the status if that is the fault, else what happened instead of one."""
+    """Return a low-cardinality `error.type`: an error status, or the error class if there was no response."""
     if attempt.status_code is not None:
         return str(attempt.status_code) if attempt.status_code >= 400 else None
     return None if attempt.error_class is None else attempt.error_class.value

@@ -1,8 +1,7 @@
-"""Spans on their way to a collector: what happened is kept until a thread of its own makes spans of it and sends them.
+"""Queue telemetry events and export them as spans on a background thread.
 
-Owns the queue and the thread. What a span looks like and how it is sent is `otlp`'s, which is not even imported unless
-there is a collector. Invariant: whoever emits never waits for the collector; what waits for it is bounded; what it does
-not take is counted; and the end of a process waits for it no longer than it is told to.
+Emitting never waits for the collector. The queue is bounded, dropped spans are counted, and shutdown has a timeout.
+`otlp` is imported only if a collector is configured.
 """
 
 from __future__ import annotations
@@ -17,42 +16,42 @@ from typing import NamedTuple, Protocol
 from relay.domain.telemetry import events as t
 
 MOST = 8_192
-"""Attempts and requests that may wait for the collector; a busy process makes as many in a second or two."""
+"""Maximum number of queued attempts and requests. A busy process produces this many in a second or two."""
 
 BATCH = 512
-"""How many of them are made into one request to the collector."""
+"""Number of attempts and requests per export."""
 
 PACE_SECONDS = 1.0
-"""How long the first one waits for others to share its request."""
+"""Maximum time to wait for a batch to fill."""
 
 SPANS_EACH = 2
-"""How many spans an attempt or a request has."""
+"""Number of spans per attempt or request."""
 
 
 logger = logging.getLogger("relay")
 
 
 class Seen(NamedTuple):
-    """Something that becomes spans; it ended at this moment, in nanoseconds of the machine's clock."""
+    """A telemetry event to convert into spans, and its end time in Unix nanoseconds."""
 
     happening: t.AttemptsRecorded | t.RequestServed
     ended_ns: int
 
 
 class Export(Protocol):
-    """The way to a collector."""
+    """Sends spans to a collector."""
 
     def send(self, seen: Sequence[Seen]) -> int:
-        """Make spans and send them; answers how many were lost. Takes seconds at the most."""
+        """Build and export spans within a few seconds. Return the number that were lost."""
         ...
 
     def stop(self) -> None:
-        """Give up what is under way."""
+        """Abort any export in progress."""
         ...
 
 
 class Spans:
-    """The listener. It may be called from one thread, and closed from another."""
+    """The listener that queues events for export. It may be closed from a different thread."""
 
     def __init__(self, connect: Callable[[], Export], clock: Callable[[], int] = time.time_ns) -> None:
         self._connect = connect
@@ -65,17 +64,16 @@ class Spans:
         self._thread = threading.Thread(target=self._run, name="spans", daemon=True)
         self._thread.start()
         self.dropped = 0
-        """How many spans did not get to the collector."""
+        """The number of spans that did not reach the collector."""
 
     def __call__(self, happening: t.Happening) -> None:
-        """Keep what becomes spans."""
         if type(happening) is t.AttemptsRecorded:
             self._take(happening, len(happening.attempts))
         elif type(happening) is t.RequestServed and happening.trace is not None and happening.trace.server.is_sampled:
             self._take(happening, 1)
 
     def close(self, within: float) -> None:
-        """Send what is left, for `within` seconds at most; the rest is dropped."""
+        """Export the queued spans for up to `timeout` seconds, and drop the rest."""
         with self._changed:
             self._closed = True
             self._changed.notify_all()
@@ -109,13 +107,13 @@ class Spans:
                 logger.exception("spans_met_bug")
                 lost = sum(map(_count, batch)) * SPANS_EACH
             with self._changed:
-                # of what was given up meanwhile, the end has counted every span
+                # If `close` timed out in the meantime, it has already counted these spans.
                 if self._held:
                     self._held -= sum(map(_count, batch))
                     self.dropped += lost
 
     def _next(self) -> list[Seen]:
-        """What shares the next request; nothing at the end."""
+        """Wait for the next batch. Return an empty list once the listener is closed and drained."""
         with self._changed:
             self._changed.wait_for(lambda: self._waiting or self._closed)
             self._changed.wait_for(lambda: self._held >= BATCH or self._closed, PACE_SECONDS)
