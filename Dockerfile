@@ -1,12 +1,12 @@
-# One builder, three images: docker build --target gateway (dispatcher, testkit).
-# The tag names the Python with which the tests run. Where you build for production, pin its digest: PYTHON=python@sha256:...
+# Builds three images. Select one with: docker build --target gateway (or dispatcher, or testkit).
+# The default tag is the Python version that the tests use. For production, pin a digest: PYTHON=python@sha256:...
 ARG PYTHON=python:3.11-slim-bookworm
 
 FROM ${PYTHON} AS builder
 WORKDIR /src
 ENV PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 PIP_ROOT_USER_ACTION=ignore
 COPY requirements.lock requirements-dev.lock ./
-# pip stays outside of what is handed on, and so does what builds the package, which the development lock pins
+# Keep pip and the build tools (pinned in the development lock file) out of the final images.
 RUN python -m venv --without-pip /opt/relay \
     && python -m pip --python /opt/relay/bin/python install --require-hashes --no-deps -r requirements.lock
 RUN sed -n '/^setuptools==/,/[^\\]$/p' requirements-dev.lock > build.lock \
@@ -24,7 +24,7 @@ RUN groupadd --gid 10001 relay \
 COPY --from=builder /opt/relay /opt/relay
 ENV PATH=/opt/relay/bin:$PATH PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
 WORKDIR /var/lib/relay
-# a number, so that whoever starts the container can see that it is not root
+# Use a numeric ID, so that the container runtime can verify that the user is not root.
 USER 10001:10001
 ENTRYPOINT ["relay"]
 

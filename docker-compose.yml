@@ -1,13 +1,13 @@
 # The full stack on one machine: docker compose up --build
 #
-# It is published on this machine's loopback only. These variables, from the shell or a file .env beside this one, change it:
-#   POSTGRES_PASSWORD, POSTGRES_RELAY_PASSWORD   the passwords in a database that is made anew (relay)
-#   RECEIVERS_SUBNET                             the network that deliveries may go to (172.31.99.0/24)
+# Ports are published on loopback only. You can set these variables in the shell or in a .env file in this directory:
+#   POSTGRES_PASSWORD, POSTGRES_RELAY_PASSWORD   passwords for a new database (default: relay)
+#   RECEIVERS_SUBNET                             network allowed for deliveries (default: 172.31.99.0/24)
 name: relay
 
 x-relay: &relay
   restart: unless-stopped
-  init: true # so that a signal counts from the first moment on
+  init: true # Handles signals from the moment the container starts.
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
@@ -18,8 +18,8 @@ x-relay: &relay
 x-settings: &settings
   DATABASE_URL: postgresql://relay:${POSTGRES_RELAY_PASSWORD:-relay}@postgres:5432/relay
   RELAY_SECRET_KEYS_FILE: /keys/secret.key
-  # Receivers of the real world are public and speak https on 443. The one in this file is neither: just its network is opened,
-  # for http, on its port. What else is private stays refused, PostgreSQL and Relay themselves among it.
+  # Production receivers are public and use HTTPS on port 443. The test receiver is private and uses HTTP, so these
+  # settings allow only its network and port. Other private addresses, including PostgreSQL and Relay, stay blocked.
   RELAY_EGRESS_ALLOW_CIDRS: ${RECEIVERS_SUBNET:-172.31.99.0/24}
   RELAY_REQUIRE_HTTPS: "false"
   RELAY_ALLOWED_PORTS: 443,9099
@@ -40,7 +40,7 @@ services:
     stop_grace_period: 60s
     deploy: {resources: {limits: {cpus: "2", memory: 2G}}}
     healthcheck:
-      # over TCP: while the volume is made, the server answers on its local socket already
+      # Check over TCP, because the server responds on its Unix socket while it is still initializing.
       test: [CMD, pg_isready, --host=127.0.0.1, --username=relay, --dbname=relay]
       interval: 2s
       timeout: 5s
@@ -66,7 +66,7 @@ services:
     <<: *relay
     build: {context: ., target: gateway}
     image: relay-gateway
-    environment: {<<: *settings, RELAY_API_KEY_FILE: /keys/api.key} # the key of commands: docker compose exec gateway relay ...
+    environment: {<<: *settings, RELAY_API_KEY_FILE: /keys/api.key} # For: docker compose exec gateway relay ...
     volumes: ["keys:/keys:ro"]
     ports: ["127.0.0.1:8080:8080"]
     networks: [inner, receivers]
@@ -100,7 +100,7 @@ services:
     ports: ["127.0.0.1:9099:9099"]
     networks: [receivers]
 
-  # `docker compose up prometheus grafana` watches a Relay that runs on this machine itself, without these containers.
+  # To monitor a Relay that runs on the host, start only these two: docker compose up prometheus grafana
   prometheus:
     image: prom/prometheus:v3.5.0
     restart: unless-stopped

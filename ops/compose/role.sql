@@ -1,5 +1,5 @@
--- Relay's role and database, made once, when the server's volume is new. The role owns its database and is no superuser;
--- pg_monitor lets it see what standbys have on disk, which a quorum is proved by.
+-- Creates Relay's role and database when the volume is first initialized. The role owns its database and is not a
+-- superuser. It needs pg_monitor to read standby progress for quorum checks.
 \getenv password POSTGRES_RELAY_PASSWORD
 create role relay login password :'password';
 grant pg_monitor to relay;

@@ -1,5 +1,5 @@
-# What is this node's own: /etc/patroni/20-node.yml, here of the first of three.
-# A name is the standby's application_name and its slot's, so: letters, digits and underscores.
+# Per-node settings, shown for the first of three nodes. Install as /etc/patroni/20-node.yml. The name is used as the
+# standby's application_name and slot name, so use only letters, digits and underscores.
 name: node1
 
 restapi:
@@ -19,5 +19,5 @@ postgresql:
   bin_dir: /usr/lib/postgresql/15/bin
 
 watchdog:
-  # a kernel's watchdog (modprobe softdog) resets a machine whose Patroni stands still
+  # A kernel watchdog (modprobe softdog) reboots the machine if Patroni hangs.
   mode: automatic

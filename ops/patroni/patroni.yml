@@ -1,28 +1,28 @@
-# What the three nodes have in common: /etc/patroni/10-patroni.yml on each of them. What differs stands in node.yml.
-# `make test-ha` runs its nodes with this very file.
+# Settings shared by all three nodes. Install as /etc/patroni/10-patroni.yml, and put per-node settings in node.yml.
+# `make test-ha` tests this file.
 scope: relay
 
 bootstrap:
-  # in force for the whole cluster once it is made; changed later by `patronictl edit-config`
+  # Applied when the cluster is created. Use `patronictl edit-config` for later changes.
   dcs:
-    # a leader that says nothing is replaced after ttl; loop_wait + 2 * retry_timeout must fit into it
+    # An unresponsive leader is replaced after ttl, which must be at least loop_wait + 2 * retry_timeout.
     ttl: 20
     loop_wait: 5
     retry_timeout: 5
-    # a 202 of RELAY_JOURNAL_QUORUM=2 is on two nodes, and one that lacks it is never promoted
+    # With RELAY_JOURNAL_QUORUM=2, an accepted event is on two nodes, and a node without it is never promoted.
     synchronous_mode: quorum
     synchronous_node_count: 1
-    # with no standby left commits of others than Relay go on; Relay itself answers 503 in either mode
+    # Other clients can still commit when no standby is left. Relay returns 503 in either mode.
     synchronous_mode_strict: false
-    # etcd away: the leader goes on as long as it reaches every other node
+    # If etcd is down, the leader keeps running as long as it can reach every other node.
     failsafe_mode: true
-    # a leader whose server died, and not its machine: let another one have it at once
+    # Fail over immediately if the leader's PostgreSQL crashes.
     primary_start_timeout: 0
     postgresql:
       use_pg_rewind: true
       use_slots: true
       parameters:
-        # 16 workers of Relay: 9 each, a quarter more, 10 for people; docs/deployment.md, "Connections"
+        # Sized for 16 Relay workers with 9 connections each, plus 25% and 10 for operators. See docs/deployment.md.
         max_connections: 200
         wal_log_hints: "on"
         wal_keep_size: 512MB
@@ -35,7 +35,7 @@ bootstrap:
     - data-checksums
 
 postgresql:
-  # the passwords: PATRONI_SUPERUSER_PASSWORD, PATRONI_REPLICATION_PASSWORD, PATRONI_REWIND_PASSWORD in the environment
+  # Set PATRONI_SUPERUSER_PASSWORD, PATRONI_REPLICATION_PASSWORD and PATRONI_REWIND_PASSWORD in the environment.
   authentication:
     superuser:
       username: postgres

@@ -1,10 +1,9 @@
-# Where Prometheus finds Relay. A gateway and a dispatcher are two processes, so they are two targets.
+# Scrape configuration for Relay. Gateways and dispatchers are separate targets.
 #
-# `installation` says whose numbers they are: alerts and panels put together what has the same value, and nothing else. Of the
-# two that stand here, `compose` are the services beside this Prometheus, and `host` is a Relay that runs on the host itself
-# (`relay up`, or both commands with RELAY_BIND and RELAY_METRICS_BIND on an address that containers reach). A target that was
-# never there raises no alert. Give every installation that you add a value of its own. A fleet is one installation: all its
-# gateways, and likewise all its dispatchers, one target for each process, whatever its RELAY_WORKERS:
+# Alerts and panels aggregate by the `installation` label, so give each installation its own value. `compose` is the
+# Docker Compose stack. `host` is a Relay on the host machine (`relay up`, or separate processes with RELAY_BIND and
+# RELAY_METRICS_BIND reachable from containers). A target that has never been up does not trigger alerts. For a fleet,
+# list each gateway and dispatcher once under the same label, regardless of RELAY_WORKERS:
 #
 #     - targets: ["10.0.0.11:8080", "10.0.0.12:8080"]
 #       labels:

@@ -1,12 +1,12 @@
--- Prints a script that makes a tenant in another database of the same version as it is in this one: itself, its endpoints with
--- the state of their lanes, their secrets as they are sealed, its sources, keys and schemas. Events and receipts stay.
+-- Prints a script that copies a tenant to another database with the same schema version. It copies the tenant's
+-- endpoints and their state, encrypted secrets, sources, keys and schemas, but not its events or receipts.
 --
 --   psql "$FROM" --no-psqlrc -qAt -v tenant=acct_acme -f ops/shards/copy-tenant.sql | psql "$TO" --no-psqlrc -q
 --
--- It says "acct_acme was copied" when it was. Whatever is wrong (something is still owed, a name is taken there, a secret is
--- sealed under a key that is not known there) ends one of the two with its reason and leaves nothing. So does a pipe that is
--- cut off, with no reason: the script brings its own `begin` and, as its last line, its `commit`. That is why the second
--- psql must not be given `-1`, which commits whatever came before the end: there the script refuses to run.
+-- On success it prints "acct_acme was copied". If the tenant has pending deliveries, a name is already taken or an
+-- encryption key is unknown to the target, it fails with an error and changes nothing. The script has its own `begin`
+-- and ends with `commit`, so a broken pipe also changes nothing. Do not pass `-1` to the second psql, because that
+-- would commit a truncated script. The script detects this and fails.
 \set ON_ERROR_STOP on
 begin isolation level repeatable read read only;
 select set_config('relay.tenant', :'tenant', true) as tenant \gset
@@ -22,11 +22,11 @@ do $$ begin
 end $$;
 
 \echo '\\set ON_ERROR_STOP on'
--- it is refused within a transaction, which this script would then not be the one to end
+-- DISCARD ALL fails inside a transaction, which detects psql -1.
 \echo 'discard all;'
 \echo 'begin;'
 select format('do $check$ begin if (select max(number) from schema_migrations) <> %s then
-    raise exception ''the two databases are of different versions: migrate both''; end if; end $check$;', max(m.number))
+    raise exception ''the two databases have different versions: migrate both''; end if; end $check$;', max(m.number))
 from schema_migrations m;
 select 'update versions set rules = rules + 1, credentials = credentials + 1, schemas = schemas + 1;';
 
@@ -47,7 +47,7 @@ copy (select * from endpoints where tenant = :'tenant' and removed_at is null) t
 \echo '\\.'
 \echo 'copy endpoint_state (endpoint_id, breaker, failures, trips, opened_at, cooldown_until, tokens, tokens_at, held_until, held_reason, answered_at) from stdin;'
 copy (
-    -- what was probed here is probed anew there; what was claimed here says nothing of what is owed there
+    -- Reset half-open breakers so that the target probes again. Claim state applies only to this database.
     select s.endpoint_id, case when s.breaker = 'half_open' then 'open' else s.breaker end, s.failures, s.trips, s.opened_at,
            s.cooldown_until, s.tokens, s.tokens_at, s.held_until, s.held_reason, s.answered_at
     from endpoint_state s join endpoints e on e.id = s.endpoint_id
@@ -59,7 +59,7 @@ copy (select * from sources where tenant = :'tenant' and removed_at is null) to 
 \echo '\\.'
 \echo 'copy keys from stdin;'
 copy (
-    -- who operates one shard does not operate the other by it
+    -- Skip operator keys, so that access to one shard does not grant access to another.
     select * from keys where tenant = :'tenant' and revoked_at is null and not 'operator' = any (scopes)
 ) to stdout;
 \echo '\\.'
@@ -69,7 +69,7 @@ copy (select * from schemas where tenant = :'tenant') to stdout;
 
 select 'do $check$ begin if exists (select from secrets s where not exists (
     select from key_marks m where m.key_id = s.key_id and m.retired_at is null)) then
-    raise exception ''a secret is sealed under a key that this database does not know: give its processes the same RELAY_SECRET_KEYS'';
+    raise exception ''a secret is encrypted with a key that this database does not know: give its processes the same RELAY_SECRET_KEYS'';
 end if; end $check$;';
 select format('commit; \echo %s was copied', :'tenant');
 commit;

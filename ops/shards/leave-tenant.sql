@@ -1,11 +1,11 @@
--- Ends a tenant's keys, sources and endpoints in the database that it has left, once it was copied and its requests go to the
--- other one. What it was sent and what became of that stays to be read by an operator until retention removes it.
+-- Revokes a tenant's keys and removes its sources and endpoints in the old database. Run this after you have copied the
+-- tenant and redirected its traffic. Operators can still read its history until retention removes it.
 --
 --   psql "$FROM" --no-psqlrc -q1 -v tenant=acct_acme -f ops/shards/leave-tenant.sql
 --
--- Nothing changes while it is still owed something here: an event may have come after the copy, and is delivered first. Each
--- append reads `versions` before anything else, so who has that table alone has no append under way, and those that come
--- next find its keys revoked. Beside a long read of it (a dump) this is refused within seconds: run it again later.
+-- It changes nothing if the tenant has pending deliveries, because an event may have arrived after the copy. Every
+-- append reads `versions` first, so locking that table waits for appends in progress, and later ones find their keys
+-- revoked. If a long read such as a dump blocks the lock, this fails within seconds. Run it again later.
 \set ON_ERROR_STOP on
 do $$ begin perform lock_alone(array['versions'::regclass]); end $$;
 update versions set rules = rules + 1, credentials = credentials + 1, schemas = schemas + 1;

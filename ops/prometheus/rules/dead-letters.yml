@@ -1,6 +1,5 @@
-# What waits for a person. A consumer's series begins with its first attempt, so its first value may be a count already; no
-# increase() would show that. The inflow adds the first value of a series that is younger than what else is known of its
-# target.
+# Dead-letter alerts. An endpoint's series appears with its first attempt, so its first sample may already be above
+# zero, which increase() would miss. The recording rule adds that first sample if the series is newer than its target.
 groups:
   - name: relay-dead-letters
     rules:
@@ -25,8 +24,10 @@ groups:
         labels:
           severity: warn
         annotations:
-          summary: "Dead letters of {{ $labels.consumer }}"
-          description: "About {{ $value | humanize }} deliveries to {{ $labels.consumer }} became dead letters in 15 minutes."
+          summary: "{{ $labels.consumer }} has new dead letters"
+          description: >-
+            About {{ $value | humanize }} deliveries to {{ $labels.consumer }} were dead-lettered in the last 15
+            minutes.
           runbook: docs/operations.md#relaydeadlettersrising
 
       - alert: RelayDeadLettersFlooding
@@ -35,8 +36,10 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "Many dead letters of {{ $labels.consumer }}"
-          description: "About {{ $value | humanize }} deliveries to {{ $labels.consumer }} became dead letters in 15 minutes."
+          summary: "{{ $labels.consumer }} has many new dead letters"
+          description: >-
+            About {{ $value | humanize }} deliveries to {{ $labels.consumer }} were dead-lettered in the last 15
+            minutes.
           runbook: docs/operations.md#relaydeadlettersflooding
 
       - alert: RelayNoRoute
@@ -46,8 +49,8 @@ groups:
         annotations:
           summary: Events match no endpoint
           description: >-
-            About {{ $value | humanize }} events of the last 15 minutes matched no subscription: a rule is missing, or a type
-            is new or misspelt. They wait as dead letters.
+            About {{ $value | humanize }} events matched no endpoint in the last 15 minutes and are in the dead-letter
+            queue. A subscription is missing, or an event type is new or misspelled.
           runbook: docs/operations.md#relaynoroute
 
       - alert: RelayAddressRefused
@@ -57,6 +60,6 @@ groups:
         annotations:
           summary: "{{ $labels.consumer }} points to an address that is refused"
           description: >-
-            Relay refused to connect to the endpoint of {{ $labels.consumer }}: its address, port or scheme is not allowed.
-            Somebody may be trying to reach inside.
+            SSRF protection blocked deliveries to {{ $labels.consumer }} because its address, port or scheme is not
+            allowed. Someone may be trying to reach your internal network.
           runbook: docs/operations.md#relayaddressrefused

@@ -1,4 +1,4 @@
-# B3 and B4: does what is due move, and do receipts close?
+# Alerts for the dispatcher (B3) and receipt (B4) stages: queue lag, failing endpoints and open receipts.
 groups:
   - name: relay-deliveries
     rules:
@@ -9,8 +9,8 @@ groups:
         annotations:
           summary: A receipt has been open for more than 5 minutes
           description: >-
-            The oldest event that is still owed to an active endpoint, inside its retry window or its ack deadline, came in
-            {{ $value | humanizeDuration }} ago.
+            The oldest undelivered event for an active endpoint arrived {{ $value | humanizeDuration }} ago. It is still
+            within its retry window or ack deadline.
           runbook: docs/operations.md#relayreceiptsopenlong
 
       - alert: RelayReceiptsStuck
@@ -20,8 +20,8 @@ groups:
         annotations:
           summary: A receipt has been open for more than 15 minutes
           description: >-
-            The oldest event that is still owed to an active endpoint, inside its retry window or its ack deadline, came in
-            {{ $value | humanizeDuration }} ago.
+            The oldest undelivered event for an active endpoint arrived {{ $value | humanizeDuration }} ago. It is still
+            within its retry window or ack deadline.
           runbook: docs/operations.md#relayreceiptsstuck
 
       - alert: RelayQueueLate
@@ -30,10 +30,10 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: Deliveries that are due do not move
+          summary: Due deliveries are not being sent
           description: >-
-            The earliest due delivery is {{ $value | humanizeDuration }} late, and no gate is the reason: endpoints that are
-            paused, held or behind an open breaker are never late.
+            The oldest due delivery is {{ $value | humanizeDuration }} late. Endpoints that are paused, on hold or
+            behind an open circuit breaker do not count as late.
           runbook: docs/operations.md#relayqueuelate
 
       - alert: RelayConsumerDown
@@ -42,10 +42,11 @@ groups:
         labels:
           severity: warn
         annotations:
-          summary: "{{ $labels.consumer }} has not answered for 10 minutes"
+          summary: "{{ $labels.consumer }} has been failing for 10 minutes"
           description: >-
-            The breaker of {{ $labels.consumer }} has been open for ten minutes: its endpoint answers with errors, or not at all.
-            Its deliveries wait and spend no attempt; nobody else's do.
+            The circuit breaker for {{ $labels.consumer }} has been open for 10 minutes because the endpoint returns
+            errors or does not respond. Its deliveries are deferred without using attempts. Other endpoints are not
+            affected.
           runbook: docs/operations.md#relayconsumerdown
 
       - alert: RelaySendsFailHere
@@ -56,8 +57,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot send"
           description: >-
-            Deliveries go back unsent for trouble of the dispatcher's own machine: no file descriptors, no name server, no
-            connection free in time. They come again each second until that is mended.
+            The dispatcher cannot send because of a local problem, such as no free file descriptors, no DNS server or no
+            free connection. It retries every second until the problem is fixed.
           runbook: docs/operations.md#relaysendsfailhere
 
       - alert: RelayDeliveriesUnaccounted
@@ -65,6 +66,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: A verification found deliveries that are not accounted for
-          description: "{{ $value }} deliveries have neither an ack, nor a dead letter, nor anything that is still to happen to them."
+          summary: Verification found unaccounted deliveries
+          description: >-
+            {{ $value }} deliveries are not acknowledged, dead-lettered or pending.
           runbook: docs/operations.md#relaydeliveriesunaccounted

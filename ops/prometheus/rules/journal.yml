@@ -1,4 +1,4 @@
-# B1 and B2: are events taken, how quickly, and as safely as was promised?
+# Alerts for the gateway (B1) and journal (B2) stages: ingest failures, commit latency and durability.
 groups:
   - name: relay-journal
     rules:
@@ -11,10 +11,10 @@ groups:
         labels:
           severity: warn
         annotations:
-          summary: The journal takes more than 30 ms
+          summary: Journal commit p99 is above 30 ms
           description: >-
-            Of the events of the last five minutes, one in a hundred took more than
-            {{ $value | humanizeDuration }} to become durable. Senders wait that long for their 202.
+            The p99 commit latency over the last 5 minutes is {{ $value | humanizeDuration }}. Senders wait this long
+            for a 202.
           runbook: docs/operations.md#relaycommitslow
 
       - alert: RelayCommitVerySlow
@@ -23,10 +23,10 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: The journal takes more than 50 ms
+          summary: Journal commit p99 is above 50 ms
           description: >-
-            For five minutes, one event in a hundred has taken more than 50 ms to become durable, now
-            {{ $value | humanizeDuration }}. Senders wait that long for their 202.
+            The p99 commit latency has been above 50 ms for 5 minutes and is now {{ $value | humanizeDuration }}.
+            Senders wait this long for a 202.
           runbook: docs/operations.md#relaycommitveryslow
 
       - alert: RelayEventsTurnedAway
@@ -36,10 +36,10 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "Events are turned away: {{ $labels.reason }}"
+          summary: "Gateways are failing to accept events: {{ $labels.reason }}"
           description: >-
-            Gateways have answered with a 5xx ({{ $labels.reason }}) for over a minute, {{ $value | humanize }} times a second.
-            Nothing is lost that got a 202, but senders have to come again.
+            Gateways have returned 5xx ({{ $labels.reason }}) for over a minute, {{ $value | humanize }} times per
+            second. Accepted events are safe, but senders must retry the failed ones.
           runbook: docs/operations.md#relayeventsturnedaway
 
       - alert: RelayQuorumMissing
@@ -48,10 +48,10 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: The journal's quorum does not confirm
+          summary: The quorum is not confirming journal writes
           description: >-
-            For over a minute appends have not been proved to be on enough machines in time, {{ $value | humanize }} a second.
-            Their events were refused with 503 journal_quorum and do not count.
+            For over a minute, {{ $value | humanize }} appends per second have not reached enough servers in time. Their
+            events were not accepted, and senders received 503 journal_quorum.
           runbook: docs/operations.md#relayquorummissing
 
       - alert: RelayDurabilityLowered
@@ -62,14 +62,14 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: A 202 promises less than it did
+          summary: Journal durability has decreased
           description: >-
-            In the last six hours there were more copies than the {{ $value }} of now
-            ({{ $labels.what }}; "confirmed" are those that a 202 waits for, "of" those that the primary lists).
+            The number of copies ({{ $labels.what }}) has dropped to {{ $value }} within the last 6 hours. "confirmed"
+            counts the copies that a 202 waits for, and "of" counts all copies that the primary lists.
           runbook: docs/operations.md#relaydurabilitylowered
 
       - alert: RelayPartitionsRunningOut
-        # and somebody reports: else it is 0 for want of a reporter
+        # Require an active reporter, because the gauge is 0 without one.
         expr: >-
           max by (installation, table) (relay_partitions_ahead) < 7
           and on (installation)
@@ -78,8 +78,10 @@ groups:
         labels:
           severity: warn
         annotations:
-          summary: "{{ $labels.table }} has partitions for {{ $value }} days"
-          description: Fourteen days are made ahead, and looked at each minute. When they run out, rows have no day of their own.
+          summary: "{{ $labels.table }} has partitions for only {{ $value }} more days"
+          description: >-
+            Relay normally keeps 14 daily partitions ahead and checks every minute. If they run out, new rows go to the
+            default partition.
           runbook: docs/operations.md#relaypartitionsrunningout
 
       - alert: RelayDefaultPartitionUsed
@@ -89,8 +91,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "Rows of {{ $labels.table }} have no day of their own"
+          summary: "{{ $labels.table }} has rows in its default partition"
           description: >-
-            {{ $value }} rows lie in the default partition of {{ $labels.table }}. Partitions are not made ahead any more, or
-            a clock is days off; while rows lie there, the day they belong to cannot be made without moving them.
+            The default partition of {{ $labels.table }} has {{ $value }} rows. Either partitions are no longer being
+            created or a clock is off by days. These rows must be moved before their day's partition can be created.
           runbook: docs/operations.md#relaydefaultpartitionused

@@ -1,4 +1,4 @@
-# Is everything there that should be, and does each part of it go on?
+# Alerts for the health of processes and their background loops.
 groups:
   - name: relay-processes
     rules:
@@ -13,8 +13,9 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: No gateway answers
-          description: None of the gateways of {{ $labels.installation }} has answered for a minute. Nothing is accepted.
+          summary: No gateway is responding
+          description: >-
+            No gateway in {{ $labels.installation }} has responded for a minute. Events are not being accepted.
           runbook: docs/operations.md#relaynogateway
 
       - alert: RelayNoDispatcher
@@ -28,10 +29,10 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: No dispatcher answers
+          summary: No dispatcher is responding
           description: >-
-            None of the dispatchers of {{ $labels.installation }} has answered for a minute. Events are accepted and wait;
-            nothing is delivered, and the gauges of the queue are gone.
+            No dispatcher in {{ $labels.installation }} has responded for a minute. Events are accepted but not
+            delivered, and queue metrics are unavailable.
           runbook: docs/operations.md#relaynodispatcher
 
       - alert: RelayTargetDown
@@ -40,12 +41,14 @@ groups:
         labels:
           severity: warn
         annotations:
-          summary: "{{ $labels.job }} {{ $labels.instance }} is gone"
-          description: It answered within the last day, and has not for five minutes. If others are there, they do its work.
+          summary: "{{ $labels.job }} {{ $labels.instance }} is down"
+          description: >-
+            The target was up within the last day but has not responded for 5 minutes. Any other instances take over its
+            work.
           runbook: docs/operations.md#relaytargetdown
 
       - alert: RelayLoopSilent
-        # a maintainer that waits for somebody's locks has days ahead; when they run out RelayPartitionsRunningOut tells
+        # A maintainer that is blocked by locks is not urgent. RelayPartitionsRunningOut covers that case.
         expr: >-
           (time() - (
             relay_loop_last_success_timestamp_seconds > 0
@@ -55,23 +58,26 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "The {{ $labels.loop }} of {{ $labels.instance }} is silent"
-          description: "Its last success was {{ $value | humanizeDuration }} ago. Each loop has one a minute while all is well."
+          summary: "The {{ $labels.loop }} loop on {{ $labels.instance }} has stalled"
+          description: >-
+            It last succeeded {{ $value | humanizeDuration }} ago. A healthy loop succeeds at least once a minute.
           runbook: docs/operations.md#relayloopsilent
 
       - alert: RelayRetentionHeldUp
-        # the pruner has other work too, and so is not silent
+        # The pruner's other work still succeeds, so RelayLoopSilent does not cover this.
         expr: sum by (installation) (increase(relay_loop_held_up_total{loop="pruner"}[5m])) > 0
         for: 3h
         labels:
           severity: warn
         annotations:
-          summary: What is over does not go
-          description: For three hours each try to remove old events has met others' locks, or a database that is away. Tables grow.
+          summary: Retention is blocked
+          description: >-
+            For 3 hours, lock contention or a database outage has prevented the deletion of old events. Tables keep
+            growing.
           runbook: docs/operations.md#relayretentionheldup
 
       - alert: RelayBrokerUnused
-        # only a dispatcher that has a broker ever begins to publish
+        # The publisher loop runs only in dispatchers that have a broker.
         expr: >-
           (avg_over_time(relay_broker_mode[10m]) < 0.5)
           and on (installation, job, instance) relay_loop_last_success_timestamp_seconds{loop="publisher"} > 0
@@ -79,8 +85,10 @@ groups:
         labels:
           severity: warn
         annotations:
-          summary: "{{ $labels.instance }} does without its broker"
-          description: For a quarter of an hour it has polled most of the time. Deliveries go on, at the database's expense.
+          summary: "{{ $labels.instance }} is not using its broker"
+          description: >-
+            The dispatcher has mostly been polling for 15 minutes. Deliveries continue, but with more load on the
+            database.
           runbook: docs/operations.md#relaybrokerunused
 
       - alert: RelayLeasesReaped
@@ -88,10 +96,10 @@ groups:
         labels:
           severity: warn
         annotations:
-          summary: Workers die, or stall
+          summary: Workers are crashing or stalling
           description: >-
-            About {{ $value | humanize }} deliveries were taken back in 10 minutes from workers whose lease had run out. They are
-            sent again, to receivers that may have them already.
+            About {{ $value | humanize }} deliveries were requeued in the last 10 minutes because their leases expired.
+            Receivers may get duplicates.
           runbook: docs/operations.md#relayleasesreaped
 
       - alert: RelayWorkersDying
@@ -99,8 +107,9 @@ groups:
         labels:
           severity: warn
         annotations:
-          summary: "Workers of {{ $labels.job }} {{ $labels.instance }} die again and again"
-          description: "About {{ $value | humanize }} ended in 15 minutes without being told to. Each was replaced."
+          summary: "Workers of {{ $labels.job }} {{ $labels.instance }} keep crashing"
+          description: >-
+            About {{ $value | humanize }} workers exited unexpectedly in the last 15 minutes. Each was replaced.
           runbook: docs/operations.md#relayworkersdying
 
       - alert: RelayClockSkewed
@@ -109,6 +118,7 @@ groups:
         labels:
           severity: warn
         annotations:
-          summary: "The clock of {{ $labels.instance }} is off"
-          description: "It is {{ $value | humanize }} s away from the database's clock."
+          summary: "The clock on {{ $labels.instance }} is skewed"
+          description: >-
+            It differs from the database's clock by {{ $value | humanize }} s.
           runbook: docs/operations.md#relayclockskewed

@@ -5,7 +5,7 @@ rule_files:
 evaluation_interval: 15s
 
 tests:
-  - name: four dead letters in a quarter of an hour
+  - name: four dead letters in 15 minutes
     interval: 15s
     input_series:
       - series: 'up{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -20,7 +20,7 @@ tests:
         eval_time: 30m
         exp_alerts: []
 
-  - name: five, of two reasons together
+  - name: five dead letters with two different reasons
     interval: 15s
     input_series:
       - series: 'up{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -43,8 +43,8 @@ tests:
               consumer: crm
               installation: compose
             exp_annotations:
-              summary: "Dead letters of crm"
-              description: "About 5 deliveries to crm became dead letters in 15 minutes."
+              summary: "crm has new dead letters"
+              description: "About 5 deliveries to crm were dead-lettered in the last 15 minutes."
               runbook: "docs/operations.md#relaydeadlettersrising"
       - alertname: RelayDeadLettersFlooding
         eval_time: 30m
@@ -53,7 +53,7 @@ tests:
         eval_time: 42m
         exp_alerts: []
 
-  - name: twenty and more
+  - name: twenty or more dead letters
     interval: 15s
     input_series:
       - series: 'up{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -72,11 +72,11 @@ tests:
               consumer: crm
               installation: compose
             exp_annotations:
-              summary: "Many dead letters of crm"
-              description: "About 24 deliveries to crm became dead letters in 15 minutes."
+              summary: "crm has many new dead letters"
+              description: "About 24 deliveries to crm were dead-lettered in the last 15 minutes."
               runbook: "docs/operations.md#relaydeadlettersflooding"
 
-  - name: twenty in one moment, by a consumer that nobody had heard of
+  - name: twenty dead letters at once for a new endpoint
     interval: 15s
     input_series:
       - series: 'up{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -92,14 +92,14 @@ tests:
               consumer: new
               installation: compose
             exp_annotations:
-              summary: "Many dead letters of new"
-              description: "About 20 deliveries to new became dead letters in 15 minutes."
+              summary: "new has many new dead letters"
+              description: "About 20 deliveries to new were dead-lettered in the last 15 minutes."
               runbook: "docs/operations.md#relaydeadlettersflooding"
       - alertname: RelayDeadLettersFlooding
         eval_time: 42m
         exp_alerts: []
 
-  - name: many old ones, and a Prometheus that is new
+  - name: many old dead letters and a new Prometheus
     interval: 15s
     input_series:
       - series: 'up{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -117,7 +117,7 @@ tests:
         eval_time: 20m
         exp_alerts: []
 
-  - name: 'a dispatcher starts anew: its counters begin again, and its consumers are unknown at first'
+  - name: 'a dispatcher restart resets its counters and endpoint series'
     interval: 15s
     input_series:
       - series: 'up{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -135,7 +135,7 @@ tests:
         eval_time: 35m
         exp_alerts: []
 
-  - name: events that match nothing are no consumer's dead letters
+  - name: unrouted events do not count against an endpoint
     interval: 15s
     input_series:
       - series: 'up{job="relay-gateway", instance="g:8080", installation="compose"}'
@@ -157,7 +157,7 @@ tests:
               installation: compose
             exp_annotations:
               summary: "Events match no endpoint"
-              description: "About 30 events of the last 15 minutes matched no subscription: a rule is missing, or a type is new or misspelt. They wait as dead letters."
+              description: "About 30 events matched no endpoint in the last 15 minutes and are in the dead-letter queue. A subscription is missing, or an event type is new or misspelled."
               runbook: "docs/operations.md#relaynoroute"
 
   - name: a single event matches nothing
@@ -179,13 +179,13 @@ tests:
               installation: compose
             exp_annotations:
               summary: "Events match no endpoint"
-              description: "About 1 events of the last 15 minutes matched no subscription: a rule is missing, or a type is new or misspelt. They wait as dead letters."
+              description: "About 1 events matched no endpoint in the last 15 minutes and are in the dead-letter queue. A subscription is missing, or an event type is new or misspelled."
               runbook: "docs/operations.md#relaynoroute"
       - alertname: RelayNoRoute
         eval_time: 41m
         exp_alerts: []
 
-  - name: none has since the gateway started anew
+  - name: no unrouted events since the gateway restarted
     interval: 15s
     input_series:
       - series: 'up{job="relay-gateway", instance="g:8080", installation="compose"}'
@@ -225,7 +225,7 @@ tests:
               installation: compose
             exp_annotations:
               summary: "crm points to an address that is refused"
-              description: "Relay refused to connect to the endpoint of crm: its address, port or scheme is not allowed. Somebody may be trying to reach inside."
+              description: "SSRF protection blocked deliveries to crm because its address, port or scheme is not allowed. Someone may be trying to reach your internal network."
               runbook: "docs/operations.md#relayaddressrefused"
       - alertname: RelayAddressRefused
         eval_time: 41m
@@ -248,7 +248,7 @@ tests:
               installation: compose
             exp_annotations:
               summary: "new points to an address that is refused"
-              description: "Relay refused to connect to the endpoint of new: its address, port or scheme is not allowed. Somebody may be trying to reach inside."
+              description: "SSRF protection blocked deliveries to new because its address, port or scheme is not allowed. Someone may be trying to reach your internal network."
               runbook: "docs/operations.md#relayaddressrefused"
       - alertname: RelayAddressRefused
         eval_time: 41m
@@ -271,7 +271,7 @@ tests:
         eval_time: 30m
         exp_alerts: []
 
-  - name: nobody tells anything
+  - name: there are no metrics
     interval: 15s
     input_series:
       - series: 'up{job="relay-dispatcher", instance="d:9091", installation="compose"}'

@@ -1,7 +1,7 @@
 # promtool test rules deliveries.yml
 rule_files:
   - ../rules/deliveries.yml
-  - no-number.yml # what stands for NaN, which a series cannot have here
+  - no-number.yml # Provides NaN, which test series cannot contain.
 
 evaluation_interval: 15s
 
@@ -25,7 +25,7 @@ tests:
               installation: compose
             exp_annotations:
               summary: "A receipt has been open for more than 5 minutes"
-              description: "The oldest event that is still owed to an active endpoint, inside its retry window or its ack deadline, came in 6m 0s ago."
+              description: "The oldest undelivered event for an active endpoint arrived 6m 0s ago. It is still within its retry window or ack deadline."
               runbook: "docs/operations.md#relayreceiptsopenlong"
       - alertname: RelayReceiptsStuck
         eval_time: 15m
@@ -38,10 +38,10 @@ tests:
               installation: compose
             exp_annotations:
               summary: "A receipt has been open for more than 15 minutes"
-              description: "The oldest event that is still owed to an active endpoint, inside its retry window or its ack deadline, came in 16m 0s ago."
+              description: "The oldest undelivered event for an active endpoint arrived 16m 0s ago. It is still within its retry window or ack deadline."
               runbook: "docs/operations.md#relayreceiptsstuck"
 
-  - name: nothing is open, or nobody reports
+  - name: no receipt is open, or no dispatcher reports
     interval: 1m
     input_series:
       - series: 'receipts_open_age_seconds{job="relay-dispatcher", instance="d:9091", installation="compose", stat="max"}'
@@ -66,7 +66,7 @@ tests:
         eval_time: 25m
         exp_alerts: []
 
-  - name: what is due does not move
+  - name: due deliveries are not sent
     interval: 1m
     input_series:
       - series: 'relay_queue_oldest_pending_age_seconds{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -84,11 +84,11 @@ tests:
               severity: page
               installation: compose
             exp_annotations:
-              summary: "Deliveries that are due do not move"
-              description: "The earliest due delivery is 3m 0s late, and no gate is the reason: endpoints that are paused, held or behind an open breaker are never late."
+              summary: "Due deliveries are not being sent"
+              description: "The oldest due delivery is 3m 0s late. Endpoints that are paused, on hold or behind an open circuit breaker do not count as late."
               runbook: "docs/operations.md#relayqueuelate"
 
-  - name: 'the queue is empty: its age is no number'
+  - name: 'the queue is empty: its age is NaN'
     interval: 1m
     input_series:
       - series: 'no_number{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -113,7 +113,7 @@ tests:
         eval_time: 13m
         exp_alerts: []
 
-  - name: a dispatcher starts anew while the queue is late
+  - name: a dispatcher restarts while the queue is late
     interval: 1m
     input_series:
       - series: 'relay_queue_oldest_pending_age_seconds{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -150,11 +150,11 @@ tests:
               consumer: crm
               installation: compose
             exp_annotations:
-              summary: "crm has not answered for 10 minutes"
-              description: "The breaker of crm has been open for ten minutes: its endpoint answers with errors, or not at all. Its deliveries wait and spend no attempt; nobody else's do."
+              summary: "crm has been failing for 10 minutes"
+              description: "The circuit breaker for crm has been open for 10 minutes because the endpoint returns errors or does not respond. Its deliveries are deferred without using attempts. Other endpoints are not affected."
               runbook: "docs/operations.md#relayconsumerdown"
 
-  - name: a breaker closes in time, and a dispatcher starts anew
+  - name: a breaker closes in time, and a dispatcher restarts
     interval: 1m
     input_series:
       - series: 'relay_breaker_open{job="relay-dispatcher", instance="d:9091", installation="compose", consumer="crm"}'
@@ -190,10 +190,10 @@ tests:
               instance: "d:9091"
             exp_annotations:
               summary: "d:9091 cannot send"
-              description: "Deliveries go back unsent for trouble of the dispatcher's own machine: no file descriptors, no name server, no connection free in time. They come again each second until that is mended."
+              description: "The dispatcher cannot send because of a local problem, such as no free file descriptors, no DNS server or no free connection. It retries every second until the problem is fixed."
               runbook: "docs/operations.md#relaysendsfailhere"
 
-  - name: one send failed here, gates hand back, a dispatcher starts anew
+  - name: one send failed locally, limits cause hand-backs, a dispatcher restarts
     interval: 15s
     input_series:
       - series: 'relay_deliveries_handed_back_total{job="relay-dispatcher", instance="d:9091", installation="compose", reason="local"}'
@@ -229,8 +229,8 @@ tests:
               severity: page
               installation: compose
             exp_annotations:
-              summary: "A verification found deliveries that are not accounted for"
-              description: "3 deliveries have neither an ack, nor a dead letter, nor anything that is still to happen to them."
+              summary: "Verification found unaccounted deliveries"
+              description: "3 deliveries are not acknowledged, dead-lettered or pending."
               runbook: "docs/operations.md#relaydeliveriesunaccounted"
 
   - name: relay verify never ran, or found nothing
@@ -243,7 +243,7 @@ tests:
         eval_time: 7m
         exp_alerts: []
 
-  - name: no dispatcher tells anything
+  - name: there are no dispatcher metrics
     interval: 1m
     input_series:
       - series: 'up{job="relay-dispatcher", instance="d:9091", installation="compose"}'

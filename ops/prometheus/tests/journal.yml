@@ -26,7 +26,7 @@ tests:
         eval_time: 20m
         exp_alerts: []
 
-  - name: 'two in a hundred take 30 to 50 ms: a warning, no page'
+  - name: 'two in a hundred take 30 to 50 ms: a warning only'
     interval: 1m
     input_series:
       - series: 'journal_commit_seconds_bucket{job="relay-gateway", instance="g:8080", installation="compose", le="0.01"}'
@@ -47,8 +47,8 @@ tests:
               severity: warn
               installation: compose
             exp_annotations:
-              summary: "The journal takes more than 30 ms"
-              description: "Of the events of the last five minutes, one in a hundred took more than 40ms to become durable. Senders wait that long for their 202."
+              summary: "Journal commit p99 is above 30 ms"
+              description: "The p99 commit latency over the last 5 minutes is 40ms. Senders wait this long for a 202."
               runbook: "docs/operations.md#relaycommitslow"
       - alertname: RelayCommitVerySlow
         eval_time: 20m
@@ -75,8 +75,8 @@ tests:
               severity: warn
               installation: compose
             exp_annotations:
-              summary: "The journal takes more than 30 ms"
-              description: "Of the events of the last five minutes, one in a hundred took more than 62.5ms to become durable. Senders wait that long for their 202."
+              summary: "Journal commit p99 is above 30 ms"
+              description: "The p99 commit latency over the last 5 minutes is 62.5ms. Senders wait this long for a 202."
               runbook: "docs/operations.md#relaycommitslow"
       - alertname: RelayCommitVerySlow
         eval_time: 4m
@@ -88,11 +88,11 @@ tests:
               severity: page
               installation: compose
             exp_annotations:
-              summary: "The journal takes more than 50 ms"
-              description: "For five minutes, one event in a hundred has taken more than 50 ms to become durable, now 62.5ms. Senders wait that long for their 202."
+              summary: "Journal commit p99 is above 50 ms"
+              description: "The p99 commit latency has been above 50 ms for 5 minutes and is now 62.5ms. Senders wait this long for a 202."
               runbook: "docs/operations.md#relaycommitveryslow"
 
-  - name: 'nothing is committed: the quantile is no number'
+  - name: 'nothing is committed: the quantile is NaN'
     interval: 1m
     input_series:
       - series: 'journal_commit_seconds_bucket{job="relay-gateway", instance="g:8080", installation="compose", le="0.01"}'
@@ -113,7 +113,7 @@ tests:
         eval_time: 20m
         exp_alerts: []
 
-  - name: a gateway starts anew, and its counters with it
+  - name: a gateway restart resets its counters
     interval: 1m
     input_series:
       - series: 'journal_commit_seconds_bucket{job="relay-gateway", instance="g:8080", installation="compose", le="0.01"}'
@@ -165,11 +165,11 @@ tests:
               severity: warn
               installation: host
             exp_annotations:
-              summary: "The journal takes more than 30 ms"
-              description: "Of the events of the last five minutes, one in a hundred took more than 40ms to become durable. Senders wait that long for their 202."
+              summary: "Journal commit p99 is above 30 ms"
+              description: "The p99 commit latency over the last 5 minutes is 40ms. Senders wait this long for a 202."
               runbook: "docs/operations.md#relaycommitslow"
 
-  - name: the database is away, and events keep coming
+  - name: the database is down, and events keep coming
     interval: 15s
     input_series:
       - series: 'gateway_failures_total{job="relay-gateway", instance="g:8080", installation="compose", reason="database_unavailable"}'
@@ -190,11 +190,11 @@ tests:
               installation: compose
               reason: database_unavailable
             exp_annotations:
-              summary: "Events are turned away: database_unavailable"
-              description: "Gateways have answered with a 5xx (database_unavailable) for over a minute, 333.3m times a second. Nothing is lost that got a 202, but senders have to come again."
+              summary: "Gateways are failing to accept events: database_unavailable"
+              description: "Gateways have returned 5xx (database_unavailable) for over a minute, 333.3m times per second. Accepted events are safe, but senders must retry the failed ones."
               runbook: "docs/operations.md#relayeventsturnedaway"
 
-  - name: a restart turns one event away, and one meets a fault
+  - name: one event fails during a restart, and one with an error
     interval: 15s
     input_series:
       - series: 'gateway_failures_total{job="relay-gateway", instance="g:8080", installation="compose", reason="internal"}'
@@ -209,7 +209,7 @@ tests:
         eval_time: 7m
         exp_alerts: []
 
-  - name: no gateway tells anything
+  - name: there are no gateway metrics
     interval: 15s
     input_series:
       - series: 'up{job="relay-gateway", instance="g:8080", installation="compose"}'
@@ -255,14 +255,14 @@ tests:
               severity: page
               installation: compose
             exp_annotations:
-              summary: "The journal's quorum does not confirm"
-              description: "For over a minute appends have not been proved to be on enough machines in time, 200m a second. Their events were refused with 503 journal_quorum and do not count."
+              summary: "The quorum is not confirming journal writes"
+              description: "For over a minute, 200m appends per second have not reached enough servers in time. Their events were not accepted, and senders received 503 journal_quorum."
               runbook: "docs/operations.md#relayquorummissing"
       - alertname: RelayEventsTurnedAway
         eval_time: 8m
         exp_alerts: []
 
-  - name: one append was not proved in time, and a gateway starts anew
+  - name: one append was not confirmed in time, and a gateway restarts
     interval: 15s
     input_series:
       - series: 'journal_quorum_failures_total{job="relay-gateway", instance="g:8080", installation="compose"}'
@@ -294,11 +294,11 @@ tests:
               installation: compose
               what: confirmed
             exp_annotations:
-              summary: "A 202 promises less than it did"
-              description: "In the last six hours there were more copies than the 1 of now (confirmed; \"confirmed\" are those that a 202 waits for, \"of\" those that the primary lists)."
+              summary: "Journal durability has decreased"
+              description: "The number of copies (confirmed) has dropped to 1 within the last 6 hours. \"confirmed\" counts the copies that a 202 waits for, and \"of\" counts all copies that the primary lists."
               runbook: "docs/operations.md#relaydurabilitylowered"
 
-  - name: 'a gateway starts: for a moment it does not know yet'
+  - name: 'a gateway starts: its durability is briefly unknown'
     interval: 1m
     input_series:
       - series: 'journal_durability{job="relay-gateway", instance="g:8080", installation="compose", what="confirmed"}'
@@ -313,7 +313,7 @@ tests:
         eval_time: 30m
         exp_alerts: []
 
-  - name: the promise grows
+  - name: durability increases
     interval: 1m
     input_series:
       - series: 'journal_durability{job="relay-gateway", instance="g:8080", installation="compose", what="confirmed"}'
@@ -344,8 +344,8 @@ tests:
               installation: compose
               table: delivery_attempts
             exp_annotations:
-              summary: "Rows of delivery_attempts have no day of their own"
-              description: "12 rows lie in the default partition of delivery_attempts. Partitions are not made ahead any more, or a clock is days off; while rows lie there, the day they belong to cannot be made without moving them."
+              summary: "delivery_attempts has rows in its default partition"
+              description: "The default partition of delivery_attempts has 12 rows. Either partitions are no longer being created or a clock is off by days. These rows must be moved before their day's partition can be created."
               runbook: "docs/operations.md#relaydefaultpartitionused"
 
   - name: events fall into the default partition; another dispatcher reports nothing
@@ -366,8 +366,8 @@ tests:
               installation: compose
               table: journal
             exp_annotations:
-              summary: "Rows of journal have no day of their own"
-              description: "1 rows lie in the default partition of journal. Partitions are not made ahead any more, or a clock is days off; while rows lie there, the day they belong to cannot be made without moving them."
+              summary: "journal has rows in its default partition"
+              description: "The default partition of journal has 1 rows. Either partitions are no longer being created or a clock is off by days. These rows must be moved before their day's partition can be created."
               runbook: "docs/operations.md#relaydefaultpartitionused"
 
   - name: no partition has been made for a week
@@ -395,11 +395,11 @@ tests:
               installation: compose
               table: journal
             exp_annotations:
-              summary: "journal has partitions for 6 days"
-              description: "Fourteen days are made ahead, and looked at each minute. When they run out, rows have no day of their own."
+              summary: "journal has partitions for only 6 more days"
+              description: "Relay normally keeps 14 daily partitions ahead and checks every minute. If they run out, new rows go to the default partition."
               runbook: "docs/operations.md#relaypartitionsrunningout"
 
-  - name: nobody reports, since the database is away
+  - name: no dispatcher reports because the database is down
     interval: 1m
     input_series:
       - series: 'relay_partitions_ahead{job="relay-dispatcher", instance="d:9091", installation="compose", table="journal"}'

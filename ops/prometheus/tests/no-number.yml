@@ -1,4 +1,4 @@
-# For the tests beside this file: an empty queue has no age. Series of a test cannot have NaN; what 0 / 0 gives can.
+# The age of an empty queue is NaN. Test series cannot contain NaN, so this rule computes it as 0 / 0.
 groups:
   - name: no-number
     rules:

@@ -23,8 +23,8 @@ tests:
               severity: page
               installation: compose
             exp_annotations:
-              summary: "No gateway answers"
-              description: "None of the gateways of compose has answered for a minute. Nothing is accepted."
+              summary: "No gateway is responding"
+              description: "No gateway in compose has responded for a minute. Events are not being accepted."
               runbook: "docs/operations.md#relaynogateway"
       - alertname: RelayNoDispatcher
         eval_time: 8m
@@ -38,8 +38,8 @@ tests:
               instance: "g:8080"
               job: relay-gateway
             exp_annotations:
-              summary: "relay-gateway g:8080 is gone"
-              description: "It answered within the last day, and has not for five minutes. If others are there, they do its work."
+              summary: "relay-gateway g:8080 is down"
+              description: "The target was up within the last day but has not responded for 5 minutes. Any other instances take over its work."
               runbook: "docs/operations.md#relaytargetdown"
 
   - name: there is a dispatcher and never was a gateway
@@ -57,8 +57,8 @@ tests:
               severity: page
               installation: compose
             exp_annotations:
-              summary: "No gateway answers"
-              description: "None of the gateways of compose has answered for a minute. Nothing is accepted."
+              summary: "No gateway is responding"
+              description: "No gateway in compose has responded for a minute. Events are not being accepted."
               runbook: "docs/operations.md#relaynogateway"
       - alertname: RelayTargetDown
         eval_time: 15m
@@ -82,8 +82,8 @@ tests:
               severity: page
               installation: compose
             exp_annotations:
-              summary: "No dispatcher answers"
-              description: "None of the dispatchers of compose has answered for a minute. Events are accepted and wait; nothing is delivered, and the gauges of the queue are gone."
+              summary: "No dispatcher is responding"
+              description: "No dispatcher in compose has responded for a minute. Events are accepted but not delivered, and queue metrics are unavailable."
               runbook: "docs/operations.md#relaynodispatcher"
       - alertname: RelayNoGateway
         eval_time: 8m
@@ -104,8 +104,8 @@ tests:
               severity: page
               installation: compose
             exp_annotations:
-              summary: "No dispatcher answers"
-              description: "None of the dispatchers of compose has answered for a minute. Events are accepted and wait; nothing is delivered, and the gauges of the queue are gone."
+              summary: "No dispatcher is responding"
+              description: "No dispatcher in compose has responded for a minute. Events are accepted but not delivered, and queue metrics are unavailable."
               runbook: "docs/operations.md#relaynodispatcher"
       - alertname: RelayNoGateway
         eval_time: 8m
@@ -114,11 +114,11 @@ tests:
               severity: page
               installation: compose
             exp_annotations:
-              summary: "No gateway answers"
-              description: "None of the gateways of compose has answered for a minute. Nothing is accepted."
+              summary: "No gateway is responding"
+              description: "No gateway in compose has responded for a minute. Events are not being accepted."
               runbook: "docs/operations.md#relaynogateway"
 
-  - name: one of two of each dies
+  - name: one of two gateways and one of two dispatchers die
     interval: 1m
     input_series:
       - series: 'up{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -148,8 +148,8 @@ tests:
               instance: "d:9091"
               job: relay-dispatcher
             exp_annotations:
-              summary: "relay-dispatcher d:9091 is gone"
-              description: "It answered within the last day, and has not for five minutes. If others are there, they do its work."
+              summary: "relay-dispatcher d:9091 is down"
+              description: "The target was up within the last day but has not responded for 5 minutes. Any other instances take over its work."
               runbook: "docs/operations.md#relaytargetdown"
           - exp_labels:
               severity: warn
@@ -157,11 +157,11 @@ tests:
               instance: "h:8080"
               job: relay-gateway
             exp_annotations:
-              summary: "relay-gateway h:8080 is gone"
-              description: "It answered within the last day, and has not for five minutes. If others are there, they do its work."
+              summary: "relay-gateway h:8080 is down"
+              description: "The target was up within the last day but has not responded for 5 minutes. Any other instances take over its work."
               runbook: "docs/operations.md#relaytargetdown"
 
-  - name: an installation that was never there; the other one is restarted
+  - name: one installation never existed, and the other restarts
     interval: 1m
     input_series:
       - series: 'up{job="relay-gateway", instance="host.docker.internal:8080", installation="host"}'
@@ -192,7 +192,7 @@ tests:
         eval_time: 20m
         exp_alerts: []
 
-  - name: nothing of Relay is scraped
+  - name: no Relay target is scraped
     interval: 1m
     input_series:
       - series: 'up{job="node", instance="n:9100"}'
@@ -226,7 +226,7 @@ tests:
         eval_time: 20m
         exp_alerts: []
 
-  - name: a loop succeeds no more
+  - name: a loop stops succeeding
     interval: 1m
     input_series:
       - series: 'relay_loop_last_success_timestamp_seconds{job="relay-dispatcher", instance="d:9091", installation="compose", loop="reaper"}'
@@ -249,8 +249,8 @@ tests:
               job: relay-dispatcher
               loop: reaper
             exp_annotations:
-              summary: "The reaper of d:9091 is silent"
-              description: "Its last success was 6m 0s ago. Each loop has one a minute while all is well."
+              summary: "The reaper loop on d:9091 has stalled"
+              description: "It last succeeded 6m 0s ago. A healthy loop succeeds at least once a minute."
               runbook: "docs/operations.md#relayloopsilent"
 
   - name: a dump holds the tables over midnight, and another dispatcher's maintainer hangs
@@ -280,8 +280,8 @@ tests:
               job: relay-dispatcher
               loop: maintainer
             exp_annotations:
-              summary: "The maintainer of e:9091 is silent"
-              description: "Its last success was 35m 0s ago. Each loop has one a minute while all is well."
+              summary: "The maintainer loop on e:9091 has stalled"
+              description: "It last succeeded 35m 0s ago. A healthy loop succeeds at least once a minute."
               runbook: "docs/operations.md#relayloopsilent"
       - alertname: RelayLoopSilent
         eval_time: 90m
@@ -293,8 +293,8 @@ tests:
               job: relay-dispatcher
               loop: maintainer
             exp_annotations:
-              summary: "The maintainer of d:9091 is silent"
-              description: "Its last success was 1h 25m 0s ago. Each loop has one a minute while all is well."
+              summary: "The maintainer loop on d:9091 has stalled"
+              description: "It last succeeded 1h 25m 0s ago. A healthy loop succeeds at least once a minute."
               runbook: "docs/operations.md#relayloopsilent"
           - exp_labels:
               severity: page
@@ -303,8 +303,8 @@ tests:
               job: relay-dispatcher
               loop: maintainer
             exp_annotations:
-              summary: "The maintainer of e:9091 is silent"
-              description: "Its last success was 1h 5m 0s ago. Each loop has one a minute while all is well."
+              summary: "The maintainer loop on e:9091 has stalled"
+              description: "It last succeeded 1h 5m 0s ago. A healthy loop succeeds at least once a minute."
               runbook: "docs/operations.md#relayloopsilent"
 
   - name: a loop that this process does not run, one that has just started, and a dispatcher that is gone
@@ -348,11 +348,11 @@ tests:
               job: relay-dispatcher
               loop: reaper
             exp_annotations:
-              summary: "The reaper of d:9091 is silent"
-              description: "Its last success was 1h 9m 0s ago. Each loop has one a minute while all is well."
+              summary: "The reaper loop on d:9091 has stalled"
+              description: "It last succeeded 1h 9m 0s ago. A healthy loop succeeds at least once a minute."
               runbook: "docs/operations.md#relayloopsilent"
 
-  - name: somebody keeps a table of old events locked, and two dispatchers try each minute
+  - name: a table of old events stays locked, and two dispatchers try each minute
     interval: 1m
     input_series:
       - series: 'relay_loop_held_up_total{job="relay-dispatcher", instance="d:9091", installation="compose", loop="pruner"}'
@@ -370,14 +370,14 @@ tests:
               severity: warn
               installation: compose
             exp_annotations:
-              summary: "What is over does not go"
-              description: "For three hours each try to remove old events has met others' locks, or a database that is away. Tables grow."
+              summary: "Retention is blocked"
+              description: "For 3 hours, lock contention or a database outage has prevented the deletion of old events. Tables keep growing."
               runbook: "docs/operations.md#relayretentionheldup"
       - alertname: RelayRetentionHeldUp
         eval_time: 220m
         exp_alerts: []
 
-  - name: a dump each night, and a maintainer that is in somebody's way
+  - name: a nightly dump and a blocked maintainer
     interval: 1m
     input_series:
       - series: 'relay_loop_held_up_total{job="relay-dispatcher", instance="d:9091", installation="compose", loop="pruner"}'
@@ -392,7 +392,7 @@ tests:
         eval_time: 195m
         exp_alerts: []
 
-  - name: a dispatcher whose broker refuses, one that tries it again and again, and one whose broker comes back
+  - name: a dispatcher whose broker is down, one that keeps reconnecting, and one whose broker comes back
     interval: 1m
     input_series:
       - series: 'relay_broker_mode{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -420,8 +420,8 @@ tests:
               instance: "d:9091"
               job: relay-dispatcher
             exp_annotations:
-              summary: "d:9091 does without its broker"
-              description: "For a quarter of an hour it has polled most of the time. Deliveries go on, at the database's expense."
+              summary: "d:9091 is not using its broker"
+              description: "The dispatcher has mostly been polling for 15 minutes. Deliveries continue, but with more load on the database."
               runbook: "docs/operations.md#relaybrokerunused"
           - exp_labels:
               severity: warn
@@ -429,8 +429,8 @@ tests:
               instance: "e:9091"
               job: relay-dispatcher
             exp_annotations:
-              summary: "e:9091 does without its broker"
-              description: "For a quarter of an hour it has polled most of the time. Deliveries go on, at the database's expense."
+              summary: "e:9091 is not using its broker"
+              description: "The dispatcher has mostly been polling for 15 minutes. Deliveries continue, but with more load on the database."
               runbook: "docs/operations.md#relaybrokerunused"
 
   - name: a dispatcher that has no broker
@@ -447,7 +447,7 @@ tests:
         eval_time: 50m
         exp_alerts: []
 
-  - name: a worker dies with deliveries in hand
+  - name: a worker dies while it holds deliveries
     interval: 1m
     input_series:
       - series: 'relay_leases_reaped_total{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -465,14 +465,14 @@ tests:
               severity: warn
               installation: compose
             exp_annotations:
-              summary: "Workers die, or stall"
-              description: "About 4 deliveries were taken back in 10 minutes from workers whose lease had run out. They are sent again, to receivers that may have them already."
+              summary: "Workers are crashing or stalling"
+              description: "About 4 deliveries were requeued in the last 10 minutes because their leases expired. Receivers may get duplicates."
               runbook: "docs/operations.md#relayleasesreaped"
       - alertname: RelayLeasesReaped
         eval_time: 22m
         exp_alerts: []
 
-  - name: leases were reaped long ago, and a dispatcher starts anew
+  - name: leases were reaped long ago, and a dispatcher restarts
     interval: 1m
     input_series:
       - series: 'relay_leases_reaped_total{job="relay-dispatcher", instance="d:9091", installation="compose"}'
@@ -485,7 +485,7 @@ tests:
         eval_time: 12m
         exp_alerts: []
 
-  - name: workers die again and again
+  - name: workers keep dying
     interval: 1m
     input_series:
       - series: 'relay_workers_lost_total{job="relay-gateway", instance="g:8080", installation="compose"}'
@@ -505,14 +505,14 @@ tests:
               instance: "g:8080"
               job: relay-gateway
             exp_annotations:
-              summary: "Workers of relay-gateway g:8080 die again and again"
-              description: "About 4 ended in 15 minutes without being told to. Each was replaced."
+              summary: "Workers of relay-gateway g:8080 keep crashing"
+              description: "About 4 workers exited unexpectedly in the last 15 minutes. Each was replaced."
               runbook: "docs/operations.md#relayworkersdying"
       - alertname: RelayWorkersDying
         eval_time: 32m
         exp_alerts: []
 
-  - name: one worker was killed, and the whole process then started anew
+  - name: one worker was killed, and the whole process then restarted
     interval: 1m
     input_series:
       - series: 'relay_workers_lost_total{job="relay-gateway", instance="g:8080", installation="compose"}'
@@ -543,11 +543,11 @@ tests:
               instance: "d:9091"
               job: relay-dispatcher
             exp_annotations:
-              summary: "The clock of d:9091 is off"
-              description: "It is 5 s away from the database's clock."
+              summary: "The clock on d:9091 is skewed"
+              description: "It differs from the database's clock by 5 s."
               runbook: "docs/operations.md#relayclockskewed"
 
-  - name: clocks that nearly agree, and one that is put right in time
+  - name: clocks that nearly agree, and one that is corrected in time
     interval: 1m
     input_series:
       - series: 'relay_clock_skew_seconds{job="relay-dispatcher", instance="d:9091", installation="compose"}'

@@ -3,7 +3,7 @@ apiVersion: 1
 providers:
   - name: relay
     type: file
-    # What is changed in the UI would be gone with the container: the file in the repository is the dashboard.
+    # Changes made in the UI would be lost with the container. Edit the dashboard file instead.
     allowUiUpdates: false
     disableDeletion: true
     options:

@@ -10,4 +10,4 @@ datasources:
     editable: false
     jsonData:
       httpMethod: POST
-      timeInterval: 5s # the scrape interval of ops/prometheus/prometheus.yml: no rate is over less than four of them
+      timeInterval: 5s # Must match the scrape interval. Rates span at least four intervals.

@@ -80,7 +80,7 @@ def digest_of(secret: str | bytes) -> bytes:
 
 @dataclass(frozen=True, slots=True)
 class SourceProof:
-    """A source's authentication requirements. `auth` follows the declaration order of `AuthMethod`."""
+    """A source's authentication requirements. `auth` follows the declaration order of `Proof`."""
 
     auth: tuple[Proof, ...]
     certificate_subject: str | None
