@@ -18,33 +18,35 @@ def main() -> None:
     secret_key, api_key = Path(os.environ["RELAY_SECRET_KEYS_FILE"]), Path(os.environ["API_KEY_FILE"])
     if not secret_key.exists():
         # The key file does not exist yet, so Relay must not try to read it.
-        without = {name: text for name, text in os.environ.items() if name != "RELAY_SECRET_KEYS_FILE"}
-        place(secret_key, run("secret-key", environment=without))
+        environment = {name: text for name, text in os.environ.items() if name != "RELAY_SECRET_KEYS_FILE"}
+        write_private_file(secret_key, run("secret-key", environment=environment))
     run("migrate")
     if not api_key.exists():
-        place(api_key, json.loads(run("keys", "create", "--local", "--scope", "admin", "--json"))["secret"])
-    tell(f"Ready. To print the first API key, run: docker compose exec gateway cat {api_key}")
+        write_private_file(
+            api_key, json.loads(run("keys", "create", "--local", "--scope", "admin", "--json"))["secret"]
+        )
+    log(f"Ready. To print the first API key, run: docker compose exec gateway cat {api_key}")
 
 
-def run(*words: str, environment: dict[str, str] | None = None) -> str:
+def run(*arguments: str, environment: dict[str, str] | None = None) -> str:
     """Run a Relay command and return its output."""
-    return subprocess.run([RELAY, *words], env=environment, stdout=subprocess.PIPE, text=True, check=True).stdout
+    return subprocess.run([RELAY, *arguments], env=environment, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
-def place(path: Path, text: str) -> None:
+def write_private_file(path: Path, text: str) -> None:
     """Atomically create a file that only its owner can read."""
-    aside = path.with_name(f".{path.name}.new")
-    aside.unlink(missing_ok=True)
-    descriptor = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode=0o600)
+    temporary = path.with_name(f".{path.name}.new")
+    temporary.unlink(missing_ok=True)
+    descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode=0o600)
     with os.fdopen(descriptor, "w", encoding="ascii") as file:
         file.write(text.strip() + "\n")
         file.flush()
         os.fsync(file.fileno())
-    aside.rename(path)
-    tell(f"Created {path}")
+    temporary.rename(path)
+    log(f"Created {path}")
 
 
-def tell(line: str) -> None:
+def log(line: str) -> None:
     print(line, file=sys.stderr)  # noqa: T201 - stderr is the container's log
 
 

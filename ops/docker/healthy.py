@@ -9,27 +9,27 @@ import os
 import ssl
 import sys
 
-SECONDS = 4.0
+TIMEOUT_SECONDS = 4.0
 
 
 def main(port: str, path: str) -> int:
     """Print the response and return the exit status."""
-    connection = http.client.HTTPConnection("127.0.0.1", int(port), timeout=SECONDS)
+    connection = http.client.HTTPConnection("127.0.0.1", int(port), timeout=TIMEOUT_SECONDS)
     if path.partition("?")[0] in ("/healthz", "/readyz") and os.environ.get("RELAY_TLS_CERT") and port != "9091":
         connection = http.client.HTTPSConnection(
             "127.0.0.1",
             int(port),
-            timeout=SECONDS,
+            timeout=TIMEOUT_SECONDS,
             context=ssl._create_unverified_context(),  # noqa: S323 - connects only to loopback
         )
     try:
         connection.request("GET", path)
-        answer = connection.getresponse()
-        print(answer.status, answer.read(2000).decode(errors="replace"))  # noqa: T201 - Docker records the output
-    except OSError as fault:
-        print(fault)  # noqa: T201 - Docker records the output
+        response = connection.getresponse()
+        print(response.status, response.read(2000).decode(errors="replace"))  # noqa: T201 - Docker records the output
+    except OSError as error:
+        print(error)  # noqa: T201 - Docker records the output
         return 1
-    return 0 if answer.status == http.client.OK else 1
+    return 0 if response.status == http.client.OK else 1
 
 
 if __name__ == "__main__":
