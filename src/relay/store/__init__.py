@@ -1,5 +1,5 @@
-"""PostgreSQL, and only here: the journal, the queue, endpoints, receipts and what keeps them.
+"""All PostgreSQL access: the journal, the delivery queue, endpoints, receipts and maintenance.
 
-Every statement is in `sql/*.sql` or a function of a migration; the modules here hand over values and read rows. Rooms
-above see records of `relay.domain` and the exceptions of `relay.store.db.errors`, never a driver's type.
+Named SQL statements are in `.sql` files beside the modules that run them, and SQL functions are in `functions/`.
+Callers receive plain records and the exceptions in `relay.store.db.errors`, never driver types.
 """

@@ -1,7 +1,7 @@
-"""The audit in the database: who changed what, and who sent again or gave up what.
+"""Write and read the audit log.
 
-Owns its rows. What of a change may be told is the domain's. Invariants: an entry is appended in the transaction of its
-change, so that neither is there without the other, and nothing changes or removes one: the table itself refuses that.
+An entry is written in the same transaction as the change it describes, so neither exists without the other. A trigger
+rejects updates and deletes.
 """
 
 from __future__ import annotations
@@ -23,19 +23,19 @@ from relay.store.dead_letters.listing import DEAD_NEWEST, LONG_AGO
 
 
 class AuditPlace(NamedTuple):
-    """Where an entry stands in the list."""
+    """The position of an entry in the audit log."""
 
     at: datetime
     id: UUID
 
 
 AUDIT_NEWEST = AuditPlace(*DEAD_NEWEST)
-"""The place before the newest entry."""
+"""The cursor for the first page."""
 
 
 @dataclass(frozen=True, slots=True)
 class AuditFilter:
-    """Which entries: `subject` is an id as users see it, `since` is included and `until` is not."""
+    """Filters for audit entries. `subject` is a public id. `since` is inclusive and `until` is exclusive."""
 
     actor: str | None = None
     action: AuditAction | None = None
@@ -46,7 +46,7 @@ class AuditFilter:
 
 @dataclass(frozen=True, slots=True)
 class AuditEntry:
-    """A change, and who asked for it."""
+    """A change and the actor who requested it."""
 
     id: UUID
     at: datetime
@@ -75,7 +75,7 @@ async def append(
     changes: Sequence[FieldChange] = (),
     details: Mapping[str, object] | None = None,
 ) -> None:
-    """Append the entry of a change, inside its transaction. Nothing, where nobody asked for it: Relay did it itself."""
+    """Add an entry in the caller's transaction. Changes that Relay makes itself have no author and are not logged."""
     if author is None:
         return
     await connection.execute(
@@ -93,7 +93,7 @@ async def append(
 
 
 class Audit:
-    """The audit of one database."""
+    """Read access to the audit log."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
@@ -101,7 +101,7 @@ class Audit:
     async def list(
         self, tenant: str | None, wanted: AuditFilter, *, before: AuditPlace = AUDIT_NEWEST, limit: int
     ) -> Page[AuditEntry, AuditPlace]:
-        """Entries of the tenant, or (None) of all tenants, those before the place, newest first."""
+        """List entries older than `before`, newest first. A `tenant` of None lists all tenants."""
         if wanted.until is not None:
             before = min(before, AuditPlace(wanted.until, UUID(int=0)))
         found: dict[AuditPlace, AuditEntry] = {}
@@ -113,7 +113,7 @@ class Audit:
 def _stretch(
     connection: Connection, tenant: str | None, wanted: AuditFilter, found: dict[AuditPlace, AuditEntry]
 ) -> Stretch[AuditPlace]:
-    """Notes the entries in `found`."""
+    """Return a window scan that also collects the matching entries in `found`."""
     name, of = ("walk_audit_of_all", ()) if tenant is None else ("walk_audit", (tenant,))
     more = (wanted.actor, wanted.action, wanted.subject)
     since = wanted.since or LONG_AGO

@@ -1,18 +1,18 @@
--- The audit: appended to in the transaction of each change, and read. Its table refuses everything else.
+-- The audit log. Its table allows only inserts and reads.
 
 -- name: insert_audit_entry
 -- parameters: id, tenant, actor, actor's tenant, action, subject, name, changes, details
 -- index: audit_pkey
--- Its instant is that of the change, which has the lock of what it changes by now, and not of the transaction's start:
--- changes of one thing are listed in the order in which they happened.
+-- Use the current time, not the transaction's start time. The caller already holds the lock on the changed resource, so
+-- changes to one resource are listed in the order they happened.
 insert into audit (id, at, tenant, actor, actor_tenant, action, subject, name, changes, details)
 values ($1, clock_timestamp(), $2, $3, $4, $5, $6, $7, $8::text::jsonb, $9::text::jsonb);
 
 -- name: walk_audit
 -- parameters: tenant, before at, before id, since, rows to look at, most, actor, action, subject
 -- index: audit_page
--- A stretch of the list, newest first: what of it is wanted, each row with where the stretch ended; one row of nulls if
--- nothing is. It ended at the end of the list where that is null.
+-- Scan one window of the log, newest first. Return the matching entries, or one row of nulls if none match. `floor_at`
+-- and `floor_id` give the end of the window and are null at the end of the log.
 with stretch as materialized (
     select a.id, a.at, a.tenant, a.actor, a.actor_tenant, a.action, a.subject, a.name, a.changes, a.details
     from audit a
@@ -33,7 +33,7 @@ order by w.at desc, w.id desc;
 -- name: walk_audit_of_all
 -- parameters: before at, before id, since, rows to look at, most, actor, action, subject
 -- index: audit_of_all
--- For an operator: such a stretch of all tenants' list.
+-- Like walk_audit, but across all tenants. Used for operators.
 with stretch as materialized (
     select a.id, a.at, a.tenant, a.actor, a.actor_tenant, a.action, a.subject, a.name, a.changes, a.details
     from audit a

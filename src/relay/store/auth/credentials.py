@@ -1,8 +1,10 @@
-"""Tenants, sources and keys in the database: making them and ending them.
+"""Create, change and revoke tenants, sources and API keys.
 
-Owns every change of credentials. Invariants: each counts up the version of the credentials before anything else, in
-its own transaction, so they happen one after the other and no process takes an ended one for good; while nobody has a
-credential, the first is a key that may make others; and every tenant that has one such key keeps one.
+Every change increments the credentials version at the start of its transaction. This serializes the changes and stops
+other processes from accepting a revoked credential. The first credential must be a key that can create keys, and a
+tenant's last such key cannot be revoked.
+
+When this module raises one of its exceptions, nothing has been changed.
 """
 
 from __future__ import annotations
@@ -30,52 +32,52 @@ from relay.store.history.signals import forget_tenant
 
 
 class CredentialsChanged(Exception):
-    """They are not those any more by which whoever asks was identified. Nothing is changed: identify it anew."""
+    """The credentials changed after the caller was authenticated. Authenticate the caller again."""
 
 
 class NoKeyYet(Exception):
-    """Nobody has a credential, and the first has to be a key that may make others. Nothing is changed."""
+    """No credentials exist yet, and the first one must be a key that can create keys."""
 
 
 class LastKey(Exception):
-    """Without that key nobody could make another one for its tenant. Nothing is changed."""
+    """Revoking this key would leave no key that can create keys for the tenant."""
 
 
 class OperatorsKey(Exception):
-    """The key is an operator's, and whoever asks is none. Nothing is changed."""
+    """Only an operator can revoke an operator key."""
 
 
 class NoSuchKey(Exception):
-    """The tenant has no key of that id. Nothing is changed."""
+    """The tenant has no key with that id."""
 
 
 class NoSuchSource(Exception):
-    """The tenant has no source of that name or id. Nothing is changed."""
+    """The tenant has no source with that name or id."""
 
 
 class TenantInUse(Exception):
-    """The tenant still has endpoints, sources or keys. Nothing is changed."""
+    """The tenant still has endpoints, sources or keys."""
 
 
 class NotProvedByBearer(Exception):
-    """The source does not ask for a bearer, so a key of it would prove nothing. Nothing is changed."""
+    """The source does not use bearer authentication, so it cannot have keys."""
 
 
 class NotForOneTenant(Exception):
-    """A certificate's name counts for the whole installation, which others share. Nothing is changed."""
+    """Certificate subjects are shared by all tenants, so only an operator can assign one."""
 
 
 class KeysLeft(Exception):
-    """The source has keys, which prove a bearer that it would not ask for any more. Nothing is changed."""
+    """Bearer authentication cannot be turned off while the source has keys."""
 
 
 class NoSecret(Exception):
-    """The source is proved by its certificate alone, so there is nothing to rotate. Nothing is changed."""
+    """The source authenticates only with a certificate, so it has no secret to rotate."""
 
 
 @dataclass(frozen=True, slots=True)
 class KeyRow:
-    """A key as its tenant sees it; `source` names the one that it proves."""
+    """An API key without its secret. `source` is the name of the source that it authenticates, if any."""
 
     id: UUID
     tenant: str
@@ -87,7 +89,7 @@ class KeyRow:
 
 @dataclass(frozen=True, slots=True)
 class SourceRow:
-    """A source as its tenant sees it; no secret in it."""
+    """A source without its secrets."""
 
     id: UUID
     tenant: str
@@ -99,18 +101,18 @@ class SourceRow:
 
     @property
     def has_secret(self) -> bool:
-        """Whether it is proved by a secret of its own."""
+        """Whether the source authenticates with its own secret."""
         return Proof.BEARER in self.auth or Proof.HMAC in self.auth
 
     @property
     def proof(self) -> SourceProof:
-        """What it is proved by."""
+        """The source's authentication settings."""
         return SourceProof(self.auth, self.certificate_subject)
 
 
 @dataclass(frozen=True, slots=True)
 class TenantRow:
-    """A tenant as it is shown. With `strict_schemas` it takes no events of a type without a schema."""
+    """A tenant. If `strict_schemas` is set, events whose type has no schema are rejected."""
 
     id: str
     name: str
@@ -119,10 +121,11 @@ class TenantRow:
 
 
 class Issuer:
-    """The tenants, sources and keys of one database.
+    """Storage for tenants, sources and API keys.
 
-    `seen` of a change is the version of the credentials by which whoever asks for it was identified, None for somebody
-    who needs none. Each change raises `CredentialsChanged` if there is a newer one, and `NoSuchTenant`.
+    Each change takes the `credentials_version` that was used to authenticate the caller, or None if the caller needs no
+    authentication. It raises `CredentialsChanged` if a newer version exists, and `NoSuchTenant` if the tenant is
+    missing.
     """
 
     def __init__(self, database: Database, vault: Vault, author: Author | None = None) -> None:
@@ -131,7 +134,7 @@ class Issuer:
         self._author = author
 
     def by(self, author: Author) -> Issuer:
-        """The same ones, whose changes are entered into the audit as that author's."""
+        """Return a copy that attributes its changes to `author` in the audit log."""
         return Issuer(self._database, self._vault, author)
 
     async def create_key(
@@ -145,7 +148,7 @@ class Issuer:
         source: str | None = None,
         seen: int | None,
     ) -> KeyRow:
-        """Make a key. Raises `NoKeyYet`, `NameTaken`, `NoSuchSource`, `NotProvedByBearer`."""
+        """Create a key. Raise `AdminKeyRequired`, `NameTaken`, `NoSuchSource` or `SourceNotBearer` on failure."""
         async with self._changing(tenant, seen) as connection:
             if not ADMINISTERING & set(scopes) and await _is_open(connection):
                 raise NoKeyYet
@@ -165,19 +168,19 @@ class Issuer:
         return _key(row, source)
 
     async def keys(self, tenant: str, *, before: UUID, limit: int) -> list[KeyRow]:
-        """The tenant's keys, newest first, those older than `before`."""
+        """List the tenant's keys older than `before`, newest first."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("list_keys"), tenant, before, limit)
         return [_key(row, row["source"]) for row in rows]
 
     async def revoke_key(self, tenant: str, key_id: UUID, *, by_operator: bool, seen: int) -> None:
-        """End a key. Raises `NoSuchKey`, `OperatorsKey` and `LastKey`."""
+        """Revoke a key. Raise `NoSuchKey`, `OperatorKeyProtected` or `LastAdminKey` on failure."""
         async with self._changing(tenant, seen) as connection:
             key = await connection.fetchrow(statements.text("revoke_key"), tenant, key_id)
             if key is None:
                 raise NoSuchKey
             if Scope.OPERATOR in key["scopes"] and not by_operator:
-                # nobody ends what may more than whoever asks, as nobody makes it
+                # A caller cannot revoke a key with more permissions than its own.
                 raise OperatorsKey
             if ADMINISTERING & set(key["scopes"]) and not await connection.fetchval(
                 statements.text("is_administered"), tenant
@@ -197,10 +200,10 @@ class Issuer:
         for_all: bool,
         seen: int | None,
     ) -> SourceRow:
-        """Make a source; its secret is stored as its proof needs it.
+        """Create a source and store its secret in the forms that its authentication methods need.
 
-        A certificate's name needs someone who speaks `for_all` tenants where there is more than one. Raises `NoKeyYet`,
-        `NameTaken` and `NotForOneTenant`.
+        If there are several tenants, only an operator can set a certificate subject. Raise `AdminKeyRequired`,
+        `NameTaken` or `OperatorRequired` on failure.
         """
         async with self._changing(tenant, seen) as connection:
             if await _is_open(connection):
@@ -225,7 +228,7 @@ class Issuer:
         return _source(row)
 
     async def sources(self, tenant: str, *, before: UUID, limit: int) -> list[SourceRow]:
-        """The tenant's sources, newest first, those older than `before`."""
+        """List the tenant's sources older than `before`, newest first."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("list_sources"), tenant, before, limit)
         return [_source(row) for row in rows]
@@ -241,10 +244,11 @@ class Issuer:
         for_all: bool,
         seen: int,
     ) -> tuple[SourceRow, bool]:
-        """Have a source proved by what `decide` says of it as it is; also answers whether that took the new secret.
+        """Apply the authentication settings that `decide` returns for the current source.
 
-        If so, it is the only one from then on. Another name of a certificate is subject to what `create_source` says.
-        Raises `NoSuchSource`, `NameTaken`, `NotForOneTenant`, `KeysLeft`, and what `decide` does.
+        Return the source and whether `secret` was used. If it was, it replaces all earlier secrets. Changing the
+        certificate subject has the same restriction as in `create_source`. Raise `NoSuchSource`, `NameTaken`,
+        `OperatorRequired`, `SourceHasKeys` or any error from `decide`.
         """
         async with self._changing(tenant, seen) as connection:
             found = await connection.fetchrow(statements.text("get_source"), tenant, source_id)
@@ -287,8 +291,9 @@ class Issuer:
     async def rotate_source(
         self, tenant: str, source_id: UUID, *, secret: Secret, secret_id: UUID, overlap_seconds: float, seen: int
     ) -> SourceRow:
-        """Put a new secret in force, in the forms that the source is proved by at that moment; the one before counts
-        beside it for the overlap. Raises `NoSuchSource`, and `NoSecret`.
+        """Activate a new secret. The previous one stays valid for `overlap_seconds`.
+
+        Raise `NoSuchSource` or `NoSecret` on failure.
         """
         async with self._changing(tenant, seen) as connection:
             found = await connection.fetchrow(statements.text("get_source"), tenant, source_id)
@@ -301,13 +306,13 @@ class Issuer:
             row = await connection.fetchrow(
                 statements.text("rotate_source"), tenant, source_id, sha256, sealed_id, overlap_seconds
             )
-            assert row is not None, "no other change of credentials is under way"
+            assert row is not None, "credential changes are serialized"
             subject = ids.write(ids.SOURCE, source_id)
             await self._enter(connection, tenant, AuditAction.SOURCE_ROTATE, subject, source.name)
         return _source(row)
 
     async def remove_source(self, tenant: str, source_id: UUID, *, seen: int) -> None:
-        """End a source with the keys that prove it. Raises `NoSuchSource`."""
+        """Remove a source and revoke its keys. Raise `NoSuchSource` if it does not exist."""
         async with self._changing(tenant, seen) as connection:
             name = await connection.fetchval(statements.text("remove_source"), tenant, source_id)
             if name is None:
@@ -318,20 +323,20 @@ class Issuer:
             await self._enter(connection, tenant, AuditAction.SOURCE_REMOVE, subject, name, details)
 
     async def create_tenant(self, tenant: str, name: str, *, seen: int) -> TenantRow:
-        """Make a tenant. Raises `NameTaken` for an id that some tenant has or had."""
+        """Create a tenant. Raise `NameTaken` if a current or removed tenant has that id."""
         async with self._changing(None, seen) as connection:
             row = await _unique(connection, "insert_tenant", tenant, name, partition_of(tenant))
             await self._enter(connection, tenant, AuditAction.TENANT_CREATE, tenant, name)
         return _tenant(row)
 
     async def tenants(self, only: str | None, *, after: str, limit: int) -> list[TenantRow]:
-        """All tenants, or that one alone, in the order of their ids, those behind `after`."""
+        """List tenants in id order, starting after `after`. `only` restricts the list to one tenant."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("list_tenants"), only, after, limit)
         return [_tenant(row) for row in rows]
 
     async def remove_tenant(self, tenant: str, *, seen: int) -> None:
-        """End a tenant that has no endpoints, sources and keys any more. Raises `TenantInUse`."""
+        """Remove a tenant. Raise `TenantInUse` if it still has endpoints, sources or keys."""
         async with self._changing(tenant, seen, ends=True) as connection:
             if await connection.fetchval(statements.text("remove_tenant"), tenant) is None:
                 raise TenantInUse
@@ -339,7 +344,7 @@ class Issuer:
             await self._enter(connection, tenant, AuditAction.TENANT_REMOVE, tenant)
 
     async def is_open(self) -> bool:
-        """Whether nobody has a credential, so that everybody is anonymous."""
+        """Return whether no credentials exist, in which case all callers are anonymous."""
         async with self._database.connection() as connection:
             return await _is_open(connection)
 
@@ -347,7 +352,8 @@ class Issuer:
     async def _changing(self, tenant: str | None, seen: int | None, *, ends: bool = False) -> AsyncIterator[Connection]:
         async with self._database.transaction() as connection:
             if ends:
-                # before the versions, like whoever holds it; what they have made is seen by the next statement
+                # Lock the tenant before the versions row, in the same order as other writers. The next statement then
+                # sees anything they created.
                 await connection.execute(statements.text("lock_tenant"), tenant)
             if await connection.fetchval(statements.text("bump_credentials"), seen) is None:
                 raise CredentialsChanged
@@ -373,7 +379,7 @@ class Issuer:
     async def _put_away(
         self, connection: Connection, auth: Collection[Proof], secret: Secret | None, secret_id: UUID
     ) -> tuple[bytes | None, UUID | None]:
-        """Store a secret as it is needed: its hash for a bearer, sealed for signatures."""
+        """Store a secret, hashed for bearer authentication and encrypted for HMAC. Return the hash and the id."""
         if secret is None:
             return None, None
         sealed_id = None
@@ -408,7 +414,7 @@ async def _unique(connection: Connection, statement: str, *arguments: object) ->
         row = await connection.fetchrow(statements.text(statement), *arguments)
     except asyncpg.UniqueViolationError as fault:
         raise NameTaken(fault.constraint_name or "") from fault
-    assert row is not None, "an insertion answers its row"
+    assert row is not None, "the statement returns its row"
     return row
 
 

@@ -1,17 +1,17 @@
--- Tenants, sources and keys. Every statement that serves a user names the tenant.
+-- Tenants, sources and API keys. Every statement that serves a user filters by tenant.
 
 -- name: read_credentials
 -- parameters: known version
 -- index: versions_pkey
--- For a process, which identifies the senders of all tenants. Null where nothing changed since that version.
+-- Return the active credentials of all tenants, or null if they have not changed since the given version.
 select v.credentials, case when v.credentials is distinct from $1::bigint then credentials_in_force()::text end as in_force
 from versions v;
 
 -- name: bump_credentials
 -- parameters: seen version
 -- index: versions_pkey
--- Every process's credentials are stale from the commit of this transaction on. First of all in each change, so that
--- changes happen one after the other; no row if whoever asks for it was identified by older ones.
+-- Invalidate every process's cached credentials at commit. Each change runs this first, which serializes the changes.
+-- Return no row if the caller was authenticated with an older version.
 update versions set credentials = credentials + 1
 where $1::bigint is null or credentials = $1
 returning credentials;
@@ -19,14 +19,14 @@ returning credentials;
 -- name: is_open
 -- parameters:
 -- index:
--- Whether nobody has a credential, of any tenant: then everybody is anonymous.
+-- Return whether no tenant has a credential, in which case all callers are anonymous.
 select not exists (select from keys k where k.revoked_at is null)
    and not exists (select from sources s where s.removed_at is null and s.auth <> '{}');
 
 -- name: is_shared
 -- parameters:
 -- index:
--- Whether the installation has several tenants.
+-- Return whether the installation has more than one tenant.
 select count(*) > 1 from (select from tenants t where t.removed_at is null limit 2) as seen;
 
 -- name: insert_key
@@ -38,7 +38,6 @@ returning id, tenant, name, scopes, null::text as source, created_at;
 -- name: list_keys
 -- parameters: tenant, before id, limit
 -- index: keys_page
--- Newest first.
 select k.id, k.tenant, k.name, k.scopes, s.name as source, k.created_at
 from keys k left join sources s on s.id = k.source_id
 where k.tenant = $1 and k.id < $2 and k.revoked_at is null
@@ -54,7 +53,7 @@ returning k.name, k.scopes;
 -- name: is_administered
 -- parameters: tenant
 -- index: keys_page
--- Whether somebody can make keys for the tenant.
+-- Return whether any active key can create keys for the tenant.
 select exists (
     select from keys k where k.revoked_at is null and (k.tenant = $1 and 'admin' = any (k.scopes) or 'operator' = any (k.scopes))
 );
@@ -75,7 +74,7 @@ returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.previous_secr
 -- name: list_sources
 -- parameters: tenant, before id, limit
 -- index: sources_page
--- Newest first. Who has no credential is nobody's to manage.
+-- The anonymous source has no credential and is not listed.
 select s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.previous_secret_expires_at, s.created_at
 from sources s
 where s.tenant = $1 and s.id < $2 and s.removed_at is null and s.auth <> '{}'
@@ -97,7 +96,7 @@ where s.tenant = $1 and s.id = $2 and s.removed_at is null and s.auth <> '{}';
 -- name: rotate_source
 -- parameters: tenant, id, sha256, secret id, overlap seconds
 -- index: sources_page
--- The secret in force becomes the previous one; one that was previous already is dropped.
+-- The active secret becomes the previous one. Any earlier previous secret is dropped.
 update sources s
 set secret_sha256 = $3, secret_id = $4, previous_secret_sha256 = s.secret_sha256, previous_secret_id = s.secret_id,
     previous_secret_expires_at = now() + $5 * interval '1 second'
@@ -112,7 +111,7 @@ select exists (select from keys k where k.tenant = $1 and k.source_id = $2 and k
 -- name: change_source
 -- parameters: tenant, id, auth, certificate subject, has a new secret, sha256, secret id
 -- index: sources_page
--- A new secret is the only one from then on. Else those that there are stay in the forms that are still asked for.
+-- A new secret replaces all earlier ones. Otherwise, keep only the stored forms that the new methods need.
 update sources s
 set auth = $3, certificate_subject = $4,
     secret_sha256 = case when $5 then $6 when 'bearer' = any ($3::text[]) then s.secret_sha256 end,
@@ -139,7 +138,7 @@ insert into tenants (id, name, partition) values ($1, $2, $3) returning id, name
 -- name: list_tenants
 -- parameters: tenant, after tenant, limit
 -- index: tenants_pkey
--- That one alone, or all where it is null: an operator is of all of them.
+-- A null tenant lists all tenants, for operators.
 select t.id, t.name, t.strict_schemas, t.created_at from tenants t
 where ($1::text is null or t.id = $1) and t.id > $2 and t.removed_at is null
 order by t.id limit $3;
@@ -147,7 +146,7 @@ order by t.id limit $3;
 -- name: remove_tenant
 -- parameters: tenant
 -- index: tenants_pkey
--- One that still has something stays; so does the tenant of anonymous requests, which has their source.
+-- A tenant that still owns anything is not removed. That includes the default tenant, which owns the anonymous source.
 update tenants t set removed_at = now()
 where t.id = $1 and t.removed_at is null
   and not exists (select from keys k where k.tenant = $1 and k.revoked_at is null)
@@ -158,14 +157,14 @@ returning t.id;
 -- name: lock_tenant
 -- parameters: tenant
 -- index: tenants_pkey
--- Waits for whoever makes something of the tenant's, and lets nobody else begin with it.
+-- Wait for transactions that are creating resources for the tenant, and block new ones.
 select from tenants t where t.id = $1 for no key update;
 
 -- name: hold_tenant
 -- parameters: tenant
 -- index: tenants_pkey
--- A row if there is that tenant, which is not removed until the end of the transaction. First of all in whatever makes
--- something of a tenant's and does not count up the credentials, as a removal does.
+-- Return a row if the tenant exists, and block its removal until the transaction ends. Run this first in any
+-- transaction that creates a tenant's resource without incrementing the credentials version.
 select t.id from tenants t where t.id = $1 and t.removed_at is null for share;
 
 -- name: has_tenant
@@ -176,8 +175,8 @@ select exists (select from tenants t where t.id = $1 and t.removed_at is null);
 -- name: claim_signed_requests
 -- parameters: tenant[], source[], digest[], fingerprint[], seconds, name's tenant[], name's source[], name[]
 -- index: signed_requests_pkey, idempotency_keys_pkey
--- Answers for each what it is taken for: the fingerprint given, or that of the request which was signed like it before.
--- No two may be the same. Names of such requests that are about to be free stay taken as long as they are known again.
+-- Return the fingerprint of the first request with each signature. The input must not contain duplicates. Also extend
+-- the given idempotency keys so that they do not expire while the signatures can be replayed.
 with due as materialized (
     select k.tenant, k.source, k.key
     from unnest($6::text[], $7::text[], $8::text[]) as n (tenant, source, key)

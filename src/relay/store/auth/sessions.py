@@ -1,7 +1,7 @@
-"""Sessions of the console: which browser is signed in, with which key.
+"""Store console sessions.
 
-Owns their rows. What a session may do is judged by the credentials, each time anew. Invariants: a token is stored as
-its hash alone, and a session that was closed or whose time is over is none, in every process at once.
+Only the hash of a session token is stored. Closing or expiry takes effect in all processes immediately. A session has
+no permissions of its own: its API key is checked on every request.
 """
 
 from __future__ import annotations
@@ -13,40 +13,40 @@ from relay.store.db import statements
 from relay.store.db.database import Database
 
 FORGOTTEN_AT_ONCE = 100
-"""How many sessions whose time is over go when a new one is opened: more than can be added by that."""
+"""Maximum number of expired sessions to delete whenever a session is opened."""
 
 
 class Session(NamedTuple):
-    """The digest of the key's secret, and the tenant that an operator looks at; None: the key's own."""
+    """The hash of the session's API key, and the tenant that an operator selected (None for the key's own)."""
 
     secret_sha256: bytes
     tenant: str | None
 
 
 class Sessions:
-    """The sessions of one database. Everything here raises `StoreUnavailable`."""
+    """Storage for console sessions. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     async def open(self, token: str, secret_sha256: bytes, *, seconds: float) -> None:
-        """Begin a session that ends by itself after so long."""
+        """Create a session that expires after `seconds`."""
         async with self._database.connection() as connection:
             await connection.execute(statements.text("forget_sessions"), FORGOTTEN_AT_ONCE)
             await connection.execute(statements.text("open_session"), digest_of(token), secret_sha256, seconds)
 
     async def read(self, token: str) -> Session | None:
-        """The session of that token, None if there is none."""
+        """Return the session for a token, or None if it is unknown or expired."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("read_session"), digest_of(token))
         return None if row is None else Session(*row)
 
     async def move(self, token: str, tenant: str | None) -> None:
-        """Look at another tenant from now on."""
+        """Change the session's selected tenant."""
         async with self._database.connection() as connection:
             await connection.execute(statements.text("move_session"), digest_of(token), tenant)
 
     async def close(self, token: str) -> None:
-        """End a session; there need not be one."""
+        """Delete the session if it exists."""
         async with self._database.connection() as connection:
             await connection.execute(statements.text("close_session"), digest_of(token))

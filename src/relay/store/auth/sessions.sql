@@ -1,4 +1,4 @@
--- Sessions of the console, each under the hash of its token.
+-- Console sessions, keyed by the hash of their token.
 
 -- name: open_session
 -- parameters: token's sha256, secret's sha256, seconds
@@ -24,7 +24,7 @@ delete from console_sessions where token_sha256 = $1;
 -- name: forget_sessions
 -- parameters: limit
 -- index: console_sessions_expiry
--- Those whose time is over. What another transaction forgets just now is left to it.
+-- Delete expired sessions, skipping those that another transaction is deleting.
 delete from console_sessions
 where token_sha256 in (
     select s.token_sha256 from console_sessions s where s.expires_at <= now()

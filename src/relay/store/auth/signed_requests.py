@@ -1,8 +1,7 @@
-"""Signed requests that were taken in, by what they were signed over.
+"""Record signed requests so that replays can be detected.
 
-Owns the claim. Invariant: of all requests that are signed alike while a timestamp is fresh, every claim answers with
-the fingerprint of the first. A claim need not wait for the disk: it comes before the append of what it is for, so
-whenever that is durable it is as well.
+While a timestamp is valid, every claim for the same signed content returns the first request's fingerprint. A claim
+does not need a synchronous commit: it precedes the event's append, so it is durable whenever the append is.
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ from relay.store.db.database import Database
 
 
 class SignedRequest(NamedTuple):
-    """What requests that are signed alike have in common: whose they are, and timestamp and body."""
+    """The identity of signed content: its tenant, its source, and a digest of the timestamp and body."""
 
     tenant: str
     source: str
@@ -24,7 +23,7 @@ class SignedRequest(NamedTuple):
 
 
 class SignedRequests:
-    """The signed requests of one database."""
+    """Storage for recently seen signed requests."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
@@ -36,10 +35,10 @@ class SignedRequests:
         *,
         seconds: float = KEPT_SECONDS,
     ) -> dict[SignedRequest, bytes]:
-        """Take these for so long, each with its fingerprint, no two of them alike; answers whose fingerprint each has.
+        """Record distinct requests for `seconds`, and return the first fingerprint seen for each.
 
-        Of the `names` that they bear, each of a tenant and a source, those that are remembered are remembered as long
-        as the requests: nothing that is signed alike finds one free. Raises `StoreUnavailable`.
+        Existing `idempotency_keys` (tenant, source, key) are extended to last as long, so a replay never finds its key
+        expired. Can raise `StoreUnavailable`.
         """
         arguments = [[*column] for column in zip(*((*request, mark) for request, mark in requests), strict=True)]
         kept = [[*column] for column in zip(*names, strict=True)] or [[], [], []]

@@ -1,7 +1,6 @@
-"""The credentials in force, as every process that takes requests reads them.
+"""Load the active credentials and decrypt source secrets on demand.
 
-Owns that reading, and the opened secrets of sources. How they change is the `issuer`'s. Invariant: what is
-read is of one moment, and its version is that moment's.
+The credentials and their version always come from the same database snapshot.
 """
 
 from __future__ import annotations
@@ -44,7 +43,7 @@ _decode = msgspec.json.Decoder(_InForce).decode
 
 
 class CredentialReader:
-    """Reads the credentials of one database. `monotonic` is the process's clock, in seconds."""
+    """A loader for the active credentials. `monotonic` returns the process's clock in seconds."""
 
     def __init__(self, database: Database, vault: Vault, *, monotonic: Callable[[], float]) -> None:
         self._database = database
@@ -54,11 +53,11 @@ class CredentialReader:
         self._signers: dict[UUID, Signer] = {}
 
     async def read(self, known: int | None) -> Credentials | None:
-        """All that are in force; None if they are still those of the version `known`. Raises `StoreUnavailable`."""
+        """Return the credentials, or None if `known_version` is still current. Can raise `StoreUnavailable`."""
         asked_at = self._monotonic()
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("read_credentials"), known)
-        assert row is not None, "the first migration writes the versions row"
+        assert row is not None, "the first migration creates the versions row"
         if row["in_force"] is None:
             return None
         found = _decode(row["in_force"])
@@ -71,13 +70,14 @@ class CredentialReader:
                 bytes.fromhex(sha256): Key(tenant, name, frozenset(scopes), source)
                 for tenant, name, scopes, source, sha256 in found.keys
             },
-            # what is left of a secret's time was told since then: no slow answer has it count for longer
+            # Count expiry from before the query, so that a slow response cannot extend a secret's life.
             [_source(each, asked_at) for each in found.sources],
         )
 
     def signer(self, secret_id: UUID) -> Signer | None:
-        """What signs with that secret, None if it is not in force any more, or none of our keys opens it: a lost key of
-        one source is no other's trouble, and its own until it is rotated.
+        """Return the signer for a secret, or None if the secret is inactive or cannot be decrypted.
+
+        A lost encryption key therefore affects only the sources that need it, until their secrets are rotated.
         """
         known = self._signers.get(secret_id)
         if known is None:

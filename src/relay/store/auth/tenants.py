@@ -1,8 +1,7 @@
-"""Holding a tenant while something of its own is made.
+"""Prevent a tenant's removal while one of its resources is being created.
 
-Owns the lock that makes of a removal and a making two changes one after the other. Invariant: nothing is ever a
-tenant's that was removed before. Credentials need no such lock, since all their changes wait for each other; events
-need none, since they are appended by credentials that the append compares.
+The lock ensures that a removed tenant never gains a resource. Credentials do not need it because their changes are
+serialized. Events do not need it because the append checks the credentials version.
 """
 
 from __future__ import annotations
@@ -13,6 +12,6 @@ from relay.store.db.errors import NoSuchTenant
 
 
 async def hold_tenant(connection: Connection, tenant: str) -> None:
-    """Keep a tenant from being removed until the end of the transaction. Raises `NoSuchTenant`."""
+    """Block the tenant's removal until the transaction ends. Raise `NoSuchTenant` if it does not exist."""
     if await connection.fetchval(statements.text("hold_tenant"), tenant) is None:
         raise NoSuchTenant

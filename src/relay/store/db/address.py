@@ -1,8 +1,7 @@
-"""From an address to a connection, which may name several servers.
+"""Connect to PostgreSQL with a DSN that may list several hosts.
 
-Owns the choice among them, and what the system is told of each connection. Invariants: where an address names several
-hosts, nobody is given a standby unless the address asks for one; no host that hangs, as a machine without power does,
-is in the way of the others; and a connection to a machine that is gone fails by itself, whatever is waited for on it.
+With several hosts, a standby is used only if the DSN asks for one, and an unresponsive host does not block the others.
+TCP keepalives make a connection to a dead machine fail instead of hanging.
 """
 
 from __future__ import annotations
@@ -19,14 +18,15 @@ from asyncpg.connect_utils import SessionAttribute
 from relay.domain.url_authority import authority_of
 
 PATIENCE_SECONDS = 0.25
-"""How long a host may say nothing before the next one is tried beside it (as RFC 8305 does with addresses)."""
+"""How long to wait for a host before also trying the next one, as in Happy Eyeballs (RFC 8305)."""
 
 _OF_TCP = (("TCP_KEEPIDLE", 10), ("TCP_KEEPINTVL", 5), ("TCP_KEEPCNT", 3), ("TCP_USER_TIMEOUT", 25_000))
-"""After how many seconds without a word the other machine is asked for one, how often, and after how many milliseconds
-without any it counts as gone; where a system has these options. A session asks its server for the same."""
+"""TCP keepalive options, set where the platform supports them. `TCP_USER_TIMEOUT` is in milliseconds, and the other
+times are in seconds. Each session requests the same values on the server side.
+"""
 
 TAKES_WRITES = "begin read write"
-"""Begins a transaction on a server that takes writes; a standby raises `IS_STANDBY`."""
+"""Starts a writable transaction. On a standby it raises one of `STANDBY_ERRORS`."""
 
 IS_STANDBY = (asyncpg.FeatureNotSupportedError,)
 
@@ -34,13 +34,13 @@ _TAKES_WRITES = frozenset({"read-write", "primary"})
 
 
 Dial = Callable[..., Awaitable[asyncpg.Connection]]
-"""Connects to one host, as `asyncpg.connect` does."""
+"""A function that connects to one host, like `asyncpg.connect`."""
 
 
-async def connect(dsn: str | None = None, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - the driver's own
-    """Connect to the server of an address, of several to the first that takes writes. `asyncpg.connect`, otherwise.
+async def connect(dsn: str | None = None, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
+    """Connect like `asyncpg.connect`, but race multiple hosts and use the first writable one.
 
-    The driver would try one host after the other, and the first might take all the time there is.
+    asyncpg tries hosts in sequence, so an unresponsive first host could use up the whole timeout.
     """
     hosts = each_host(dsn or "")
     asked = parse_qs(urlsplit(hosts[0]).query).get("target_session_attrs", ["read-write"])[-1]
@@ -51,25 +51,24 @@ async def connect(dsn: str | None = None, **arguments: Any) -> asyncpg.Connectio
 
 async def connect_through_pooler(
     dsn: str | None = None,
-    **arguments: Any,  # noqa: ANN401 - the driver's own
+    **arguments: Any,  # noqa: ANN401 - passed through to asyncpg
 ) -> asyncpg.Connection:
-    """Connect to a pooler that gives each transaction some server connection; of several to the first behind which a
-    server takes writes.
+    """Connect to a transaction pooler. With several hosts, use the first whose server is writable.
 
-    The driver's own question to a server takes two steps, which a pooler may send to two servers.
+    asyncpg's own check takes two steps, which a pooler may send to different servers.
     """
-    # whatever the address asks for: every transaction looks for itself whether it may write
+    # Ignore the DSN's target, because each transaction checks for itself that it can write.
     arguments = {**arguments, "target_session_attrs": SessionAttribute.any}
     return await _first_of(each_host(dsn or ""), _dial_pooler, arguments)
 
 
-async def _dial_pooler(host: str, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - the driver's own
+async def _dial_pooler(host: str, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
     connection = await _dial(host, **arguments)
     try:
         await connection.execute(f"{TAKES_WRITES}; rollback")
     except IS_STANDBY as fault:
         connection.terminate()
-        raise asyncpg.TargetServerAttributeNotMatched("behind the pooler is a standby") from fault
+        raise asyncpg.TargetServerAttributeNotMatched("the server behind the pooler is a standby") from fault
     except BaseException:
         connection.terminate()
         raise
@@ -100,9 +99,9 @@ async def _dialled(dial: Dial, host: str, arguments: Mapping[str, Any]) -> async
     return await dial(host, **arguments)
 
 
-async def _dial(dsn: str | None, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - the driver's own
+async def _dial(dsn: str | None, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
     connection: asyncpg.Connection = await asyncpg.connect(dsn, **arguments)
-    there = connection._transport.get_extra_info("socket")  # type: ignore[attr-defined] # the driver has no word for it
+    there = connection._transport.get_extra_info("socket")  # type: ignore[attr-defined] # asyncpg has no public API for this
     if there is not None and there.family != socket.AF_UNIX:
         there.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
         for option, value in _OF_TCP:
@@ -112,7 +111,7 @@ async def _dial(dsn: str | None, **arguments: Any) -> asyncpg.Connection:  # noq
 
 
 def each_host(dsn: str) -> list[str]:
-    """The address of each host that an address names, in their order."""
+    """Split a DSN into one DSN per host, in order."""
     authority = authority_of(dsn)
     if authority is not None and "," in authority.places:
         return [authority.at(host) for host in authority.each]
@@ -131,14 +130,14 @@ def each_host(dsn: str) -> list[str]:
 
 
 def _rank(fault: Exception) -> int:
-    """What a server has against us tells more than that a host is gone, and that more than that it is a standby."""
+    """Rank errors by usefulness: a server's rejection, then an unreachable host, then a standby."""
     if isinstance(fault, asyncpg.PostgresError):
         return 0
     return 2 if isinstance(fault, asyncpg.TargetServerAttributeNotMatched) else 1
 
 
 async def _give_up(dialling: set[asyncio.Task[asyncpg.Connection]]) -> None:
-    """End the attempts that nobody needs any more."""
+    """Cancel the remaining connection attempts and close any that succeeded."""
     for attempt in dialling:
         attempt.cancel()
     for made in await asyncio.gather(*dialling, return_exceptions=True):

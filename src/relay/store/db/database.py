@@ -1,15 +1,12 @@
-"""The connection to PostgreSQL.
+"""Manage connection pools, session settings and timeouts.
 
-Owns pools, what every session is told, and how long one piece of work with the database may take. Invariants: nobody
-waits for a server that hangs: what was cut off, by its bound or by its caller, has its connection thrown away at once,
-without a word to the server. What had been sent may then have happened, or happen still, within the same bound. A way
-to the server that has died without a word costs a pool one bound, however many connections it has: those that lay idle
-go with the first that was not answered. And what a client holds that has vanished or stands still, the server gives
-back by itself.
+No caller waits for a hung server. When work times out or is canceled, its connection is closed immediately without
+contacting the server. Statements that were already sent may have run, or may still run until the statement timeout. A
+timeout also discards the pool's idle connections, so a dead network link costs one timeout instead of one per
+connection. Server-side timeouts release the locks of a client that stalls or disappears.
 
-Where a pooler stands in between that gives each transaction another session (`pooled`), nothing may be counted on
-beyond a transaction: so every block is one, is told everything anew in the message that begins it, and leaves no
-prepared statement behind.
+Behind a transaction pooler (`pooled`), no state survives a transaction. Every block then runs as one transaction, sends
+its settings together with BEGIN, and caches no prepared statements.
 """
 
 from __future__ import annotations
@@ -30,34 +27,34 @@ from relay.store.db.address import IS_STANDBY, TAKES_WRITES, connect, connect_th
 from relay.store.db.timelines import take_note
 
 WORK_SECONDS = 30.0
-"""How long a block with a connection may last, from asking for the connection to the end of its transaction."""
+"""Time limit for a block, from requesting the connection to the end of its transaction."""
 
 CLOSE_SECONDS = 0.5
-"""How long the server may take to hear that a pool is closed."""
+"""Time limit for closing a pool gracefully."""
 
 CONNECT_TIMEOUT = 10.0
 """Seconds to wait for a new connection."""
 
 STATEMENTS_KEPT = 100
-"""How many prepared statements a connection keeps, which is the driver's default."""
+"""Number of prepared statements cached per connection. This is asyncpg's default."""
 
 _ONE_MOMENT = "set transaction isolation level repeatable read"
 
 Connection = asyncpg.pool.PoolConnectionProxy | asyncpg.Connection
 
 _SESSION = {
-    # planning a claim anew each time would cost a third of what PostgreSQL does for a delivery; tests hold the plans
+    # Replanning every claim would add a third of PostgreSQL's work per delivery. Tests check the generic plans.
     "plan_cache_mode": "force_generic_plan",
-    # a just-in-time compile costs more than any statement here
+    # JIT compilation takes longer than any of these statements.
     "jit": "off",
     "timezone": "UTC",
-    # every statement counts on its indexes; a plan that was made while a day's partition was still empty would
-    # otherwise read all of it when it is full
+    # Every statement relies on indexes. Without this, a plan made while a partition was empty would scan the whole
+    # partition once it is full.
     "enable_seqscan": "off",
-    # a client that stands still, or whose link does, must not keep its locks: there is no work between two statements
-    # (`statement_timeout` is set to the pool's bound: nothing goes on for long after its client has given it up)
+    # Release the locks of a stalled client. Relay does no slow work between the statements of a transaction.
+    # `statement_timeout` is set per pool, so that a statement does not long outlive its caller.
     "idle_in_transaction_session_timeout": "10s",
-    # nor one that is gone without a word, with its machine, which by the defaults would be noticed hours later
+    # Detect a dead client machine within seconds. The defaults take hours.
     "tcp_keepalives_idle": "10",
     "tcp_keepalives_interval": "5",
     "tcp_keepalives_count": "3",
@@ -66,32 +63,34 @@ _SESSION = {
 
 
 async def _keep(_: Connection) -> None:
-    """What the pool does with a connection that comes back: nothing.
+    """Replace asyncpg's connection reset, which costs a round trip each time a connection is released.
 
-    Its own reset costs a round trip each time. There is nothing to reset: settings are changed inside transactions
-    only, and the one session lock is given back by whoever took it.
+    No reset is needed: settings change only inside transactions, and code that takes a session lock releases it.
     """
 
 
 _TRANSACTION = {name: value for name, value in _SESSION.items() if not name.startswith("tcp_")}
-"""What a transaction through a pooler is told: the server's link is the pooler's."""
+"""Settings for each transaction through a pooler. TCP settings are omitted because the pooler owns that connection."""
 
 
 class Commits(Enum):
-    """What a commit waits for. No commit that holds a lock waits for other machines: see `barrier`."""
+    """The `synchronous_commit` level of a pool.
+
+    A commit that holds locks never waits for replication. See `relay.store.replication.barrier`.
+    """
 
     LAZY = "off"
-    """Nothing (claims and wake-ups: losing one costs a duplicate, never an event)."""
+    """Do not wait. Used for claims and wake-ups, where a lost commit can cause a duplicate but cannot lose an event."""
 
     HERE = "local"
-    """The server's own disk."""
+    """Wait for the server's own disk."""
 
     AS_SERVER_SAYS = None
-    """Whatever the server is set to wait for, which may be other machines."""
+    """Use the server's setting, which may wait for standbys."""
 
 
 class Database:
-    """A pool of connections to one database, whose commits wait for one thing."""
+    """A connection pool with one commit mode and one timeout."""
 
     def __init__(
         self,
@@ -100,7 +99,7 @@ class Database:
         within: float = WORK_SECONDS,
         told: str | None = None,
     ) -> None:
-        """`told` is what each transaction has to be told, of a pool through a pooler."""
+        """Wrap a pool. `setup_sql` runs at the start of each transaction when the pool connects through a pooler."""
         self._pool = pool
         self._made = made
         self._within = within
@@ -118,10 +117,10 @@ class Database:
         within: float | None = None,
         pooled: bool = False,
     ) -> Database:
-        """Open a pool of at most `size` connections that call themselves `name`. Raises `StoreUnavailable`.
+        """Open a pool of up to `size` connections with `name` as their `application_name`.
 
-        `within` bounds each block, and on the server each statement, in seconds: `WORK_SECONDS` if not given. `pooled`:
-        the address is that of a pooler, which gives each transaction another session.
+        `timeout` limits each block and each statement, in seconds, and defaults to `DEFAULT_TIMEOUT_SECONDS`. Set
+        `pooled` if the DSN points to a transaction pooler. Raise `StoreUnavailable` if the first connection fails.
         """
         within = WORK_SECONDS if within is None else within
         settings = {**(_TRANSACTION if pooled else _SESSION), "statement_timeout": str(math.ceil(within * 1000))}
@@ -129,7 +128,7 @@ class Database:
             settings["synchronous_commit"] = commits.value
         made: weakref.WeakSet[asyncpg.Connection] = weakref.WeakSet()
 
-        async def dial(*where: Any, **how: Any) -> asyncpg.Connection:  # noqa: ANN401 - the driver's own
+        async def dial(*where: Any, **how: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
             connection = await (connect_through_pooler if pooled else connect)(*where, **how)
             made.add(connection)
             return connection
@@ -137,7 +136,7 @@ class Database:
         with errors.translated(), _readable_address():
             pool = await asyncpg.create_pool(
                 dsn,
-                min_size=0,  # the driver would keep up a floor by itself, with a traceback for each failure
+                min_size=0,  # asyncpg logs a traceback each time it fails to maintain a minimum.
                 max_size=size,
                 connect=dial,
                 timeout=CONNECT_TIMEOUT,
@@ -159,9 +158,9 @@ class Database:
 
     @asynccontextmanager
     async def connection(self, within: float | None = None) -> AsyncIterator[Connection]:
-        """Borrow a connection for a block that ends within the pool's bound, or sooner where that is given, in seconds.
+        """Borrow a connection for a block. `timeout` can shorten the pool's time limit, in seconds.
 
-        Raises `StoreUnavailable` for a database that is away or too slow, here and inside the block.
+        Raise `StoreUnavailable` if the database is unreachable or too slow, including from inside the block.
         """
         async with self._lend(within) as connection:
             if self._told is None:
@@ -174,8 +173,8 @@ class Database:
 
     @asynccontextmanager
     async def kept_connection(self) -> AsyncIterator[Connection]:
-        """Borrow a connection for as long as the block likes; each statement in it has the pool's bound."""
-        assert self._told is None, "a pooler keeps a connection for nobody"
+        """Borrow a connection with no time limit on the block. Each statement still has the pool's timeout."""
+        assert self._told is None, "a pooler cannot provide a dedicated connection"
         with errors.translated(), self._distrusting():
             async with self._pool.acquire(timeout=self._within) as connection:
                 with self._lent(connection), _thrown_away_if_cut_off(connection):
@@ -183,7 +182,7 @@ class Database:
 
     @asynccontextmanager
     async def transaction(self, within: float | None = None) -> AsyncIterator[Connection]:
-        """Borrow a connection inside a transaction that commits at the end of the block; `within` as above."""
+        """Like `connection`, but in a transaction that commits at the end of the block."""
         if self._told is not None:
             async with self.connection(within) as connection:
                 yield connection
@@ -194,7 +193,7 @@ class Database:
 
     @asynccontextmanager
     async def snapshot(self) -> AsyncIterator[Connection]:
-        """Borrow a connection on which every statement of the block sees the database as of one moment."""
+        """Borrow a connection on which all statements in the block see the same snapshot."""
         async with self._lend() as connection:
             if self._told is not None:
                 async with _told_transaction(connection, f"{_ONE_MOMENT}; {self._told}"):
@@ -213,7 +212,6 @@ class Database:
 
     @contextmanager
     def _lent(self, connection: Connection) -> Iterator[None]:
-        """Keep in mind that a connection is not idle."""
         session = connection.get_server_pid()
         self._borrowed.add(session)
         try:
@@ -223,8 +221,7 @@ class Database:
 
     @contextmanager
     def _distrusting(self) -> Iterator[None]:
-        """Where a server did not answer in time, throw away the connections that lie idle: each of them may have died
-        like that one, and would cost whoever takes it a bound more."""
+        """Discard idle connections after a timeout. They may be dead too, and each would cost another timeout."""
         try:
             yield
         except TimeoutError:
@@ -234,7 +231,7 @@ class Database:
             raise
 
     async def close(self, within: float = CLOSE_SECONDS) -> None:
-        """Close the pool; connections still in use after `within` seconds are cut."""
+        """Close the pool. Terminate connections that are still in use after `timeout` seconds."""
         try:
             await asyncio.wait_for(self._pool.close(), within)
         except TimeoutError:
@@ -243,10 +240,9 @@ class Database:
 
 @asynccontextmanager
 async def transaction(connection: Connection, *, one_moment: bool = False) -> AsyncIterator[None]:
-    """A transaction around the block: committed at its end, rolled back if the block raises.
+    """Run the block in a transaction. `snapshot` makes it read-only and repeatable read.
 
-    The driver's own would ask a server that hangs to roll back, and wait for it. `one_moment`: it reads only, and all
-    of it as of one moment.
+    Unlike asyncpg's context manager, this does not wait for a hung server to roll back.
     """
     isolation: Literal["repeatable_read"] | None = "repeatable_read" if one_moment else None
     work = connection.transaction(isolation=isolation, readonly=one_moment)
@@ -258,9 +254,9 @@ async def transaction(connection: Connection, *, one_moment: bool = False) -> As
 
 @asynccontextmanager
 async def _told_transaction(connection: Connection, told: str) -> AsyncIterator[None]:
-    """The same through a pooler: told what a session would be, in the message that begins it. Raises `CannotWrite`.
+    """Run the block in a transaction through a pooler, sending the settings together with BEGIN.
 
-    Its server may have become a standby since the connection was made, which a pooler tells nobody.
+    Raise `CannotWrite` if the server has become a standby, which a pooler does not report.
     """
     try:
         await connection.execute(f"{TAKES_WRITES}; {told}")
@@ -269,14 +265,14 @@ async def _told_transaction(connection: Connection, told: str) -> AsyncIterator[
     async with _rolled_back_if_raised(connection, partial(connection.execute, "rollback")):
         yield
     if await connection.execute("commit") != "COMMIT":
-        raise RuntimeError("a statement failed, and the block went on as if its transaction could still be committed")
+        raise RuntimeError("a statement failed, but the block continued and tried to commit the aborted transaction")
 
 
 @asynccontextmanager
 async def _rolled_back_if_raised(
     connection: Connection, roll_back: Callable[[], Awaitable[object]]
 ) -> AsyncIterator[None]:
-    """What a transaction's block may do to it: whoever was cut off waits for no answer of a server that may hang."""
+    """Roll back if the block raises. After a timeout or cancellation, discard the connection instead."""
     try:
         with _thrown_away_if_cut_off(connection):
             yield
@@ -289,36 +285,38 @@ async def _rolled_back_if_raised(
 
 
 async def bound_lock_waits(connection: Connection) -> None:
-    """Give up, with `StoreBusy`, what waits for a lock for half a second in this transaction: whoever waits for a lock
-    against everyone has everyone wait behind him."""
+    """Limit lock waits in this transaction to 500 ms, after which statements raise `StoreBusy`.
+
+    A session that waits for an exclusive lock blocks every session queued behind it.
+    """
     await connection.execute("set local lock_timeout = '500ms'")
 
 
 async def _check_told(connection: Connection) -> None:
-    """Raises `PoolerInBetween` where a session is not what it was told to be: a server would have refused it."""
+    """Raise `PoolerInBetween` if the startup settings were ignored. PostgreSQL itself never ignores them."""
     if await connection.fetchval("show enable_seqscan") != _SESSION["enable_seqscan"]:
-        raise errors.PoolerInBetween("a pooler stands before the database, and ignores our settings")
+        raise errors.PoolerInBetween("the database is behind a connection pooler that ignores Relay's session settings")
 
 
 @contextmanager
 def _readable_address() -> Iterator[None]:
-    """What the driver says of an address that it cannot read may quote a piece of the password."""
+    """Replace asyncpg's DSN parsing errors, which can quote part of the password."""
     try:
         yield
     except (ValueError, IndexError):
-        raise errors.StoreUnavailable("the address of the database cannot be read") from None
+        raise errors.StoreUnavailable("the database URL cannot be parsed") from None
 
 
 @contextmanager
 def _thrown_away_if_cut_off(connection: Connection) -> Iterator[None]:
-    """Throw the connection away if the block is cut off, and tell a connection that has gone from one used wrongly."""
+    """Discard the connection if the block is interrupted, and distinguish a lost connection from API misuse."""
     try:
         yield
     except (asyncio.CancelledError, TimeoutError):
         throw_away(connection)
         raise
     except (asyncpg.ReadOnlySQLTransactionError, errors.CannotWrite):
-        throw_away(connection)  # its server became a standby; the next connection finds the one that writes
+        throw_away(connection)  # The server became a standby. A new connection will find the primary.
         raise
     except asyncpg.InterfaceError as fault:
         if not _is_gone(connection):
@@ -327,7 +325,7 @@ def _thrown_away_if_cut_off(connection: Connection) -> Iterator[None]:
 
 
 def throw_away(connection: Connection) -> None:
-    """Close a connection without a word to the server."""
+    """Close a connection immediately without contacting the server."""
     if not _is_gone(connection):
         connection.terminate()
 
@@ -335,5 +333,5 @@ def throw_away(connection: Connection) -> None:
 def _is_gone(connection: Connection) -> bool:
     try:
         return connection.is_closed()
-    except asyncpg.InterfaceError:  # the pool has let go of it, as it does when it is terminated
+    except asyncpg.InterfaceError:  # The pool has released it, for example on termination.
         return True

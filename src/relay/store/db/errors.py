@@ -1,6 +1,6 @@
-"""The troubles of this room, translated once from the driver's.
+"""Define the store's exceptions and translate driver errors into them.
 
-Owns the exceptions that rooms above may meet. Invariant: a driver's exception leaves this room only if it is a bug.
+A driver exception escapes the store only if it indicates a bug.
 """
 
 from __future__ import annotations
@@ -13,79 +13,82 @@ from contextlib import contextmanager
 import asyncpg
 
 _NUMBER = re.compile(r"\[Errno -?[0-9]+\] ")
-"""What Python puts before the system's words."""
+"""The prefix that Python adds to operating system error messages."""
 
 
 class StoreUnavailable(Exception):
-    """The database did not answer. What was asked for may or may not have happened."""
+    """The database did not respond, so the operation may or may not have happened.
+
+    Subclasses name specific causes, and all of them mean that nothing was changed.
+    """
 
 
 class StoreFull(StoreUnavailable):
-    """The server has no connection left for us; nothing was changed."""
+    """The server has no free connections."""
 
 
 class LoginRefused(StoreUnavailable):
-    """The server answered and does not let us in; nothing was changed."""
+    """The server rejected the login."""
 
 
 class NoSuchDatabase(StoreUnavailable):
-    """The server answered and has no database of that name; nothing was changed."""
+    """The server has no database with that name."""
 
 
 class HostUnknown(StoreUnavailable):
-    """The name of the server's host leads nowhere; nothing was changed."""
+    """The server's hostname does not resolve."""
 
 
 class CannotWrite(StoreUnavailable):
-    """The server answers and takes no writes: its disk is full, or it is a standby; nothing was changed."""
+    """The server cannot accept writes because its disk is full or it is a standby."""
 
 
 class PoolerInBetween(StoreUnavailable):
-    """What answers is no server: it does not take, or ignores, what our sessions start with; nothing was changed."""
+    """A connection pooler rejects or ignores Relay's session settings."""
 
 
 class NotPermitted(StoreUnavailable):
-    """Our role may not do that in the database; nothing was changed."""
+    """The database role lacks a required privilege."""
 
 
 class StoreBusy(StoreUnavailable):
-    """The database refused because of others' locks; nothing was changed."""
+    """The operation conflicted with another transaction's locks."""
 
 
 class KeysRetired(StoreUnavailable):
-    """Every key of this process is retired, so what it would seal nobody could open soon; nothing was changed."""
+    """All of this process's encryption keys are retired, so other processes might not decrypt what it stores."""
 
 
 class StoreRefused(Exception):
-    """The database refused what it was given; nothing was changed. Of itself: a constraint, which a bug would break."""
+    """The database rejected a write, and nothing was changed. This base class means a constraint violation (a bug)."""
 
 
 class DataRefused(StoreRefused):
-    """A value itself is what no column takes (out of range, no character, too long): it will be refused each time."""
+    """A value is out of range, too long or contains an invalid character. Retrying will not help."""
 
 
 class CatalogueFull(Exception):
-    """The tenant has as many schemas as it may have; the text says how many. Nothing was changed."""
+    """The tenant has the maximum number of schemas. Nothing was changed."""
 
 
 class QuorumNotPromised(Exception):
-    """The server is set to confirm commits that fewer machines have than are asked for; the text says what to set."""
+    """The server confirms commits with fewer copies than the quorum requires. The message names the fix."""
 
 
 class NotMigrated(Exception):
-    """The database lacks migrations of this version of Relay; the text names the command to run."""
+    """The database schema does not match this version of Relay. The message names the fix."""
 
 
 class NoSuchTenant(Exception):
-    """There is no tenant of that id. Nothing is changed."""
+    """No tenant has that id. Nothing was changed."""
 
 
 class EndpointChanged(Exception):
-    """The endpoint has another revision than those that a change was meant for."""
+    """The endpoint's revision is not one that the caller expected."""
 
 
 class NameTaken(Exception):
-    """Another endpoint of the tenant has that name."""
+    """The name is already in use."""
 
 
 _Classes = tuple[type[Exception], ...]
@@ -96,32 +99,32 @@ _KNOWN: tuple[tuple[_Classes, type[Exception], str], ...] = (
             asyncpg.DeadlockDetectedError,
             asyncpg.SerializationError,
             asyncpg.LockNotAvailableError,
-            # a migration has changed what a statement was prepared for; the driver prepares it anew the next time
+            # A migration invalidated a prepared statement. asyncpg prepares it again on the next call.
             asyncpg.InvalidCachedStatementError,
             asyncpg.OutdatedSchemaCacheError,
         ),
         StoreBusy,
         "the database is busy",
     ),
-    ((asyncpg.DataError, asyncpg.ProgramLimitExceededError), DataRefused, "the database refused a write"),
-    ((asyncpg.IntegrityConstraintViolationError,), StoreRefused, "the database refused a write"),
+    ((asyncpg.DataError, asyncpg.ProgramLimitExceededError), DataRefused, "the database rejected a write"),
+    ((asyncpg.IntegrityConstraintViolationError,), StoreRefused, "the database rejected a write"),
     (
-        # what one session has prepared is asked for in another
+        # A statement prepared in one session was used in another.
         (asyncpg.DuplicatePreparedStatementError, asyncpg.InvalidSQLStatementNameError),
         PoolerInBetween,
-        "a pooler stands before the database",
+        "the database is behind a connection pooler",
     ),
-    ((asyncpg.TooManyConnectionsError,), StoreFull, "the database has no connection left"),
-    ((asyncpg.InvalidAuthorizationSpecificationError,), LoginRefused, "the database server refuses us"),
-    ((asyncpg.InvalidCatalogNameError,), NoSuchDatabase, "the database server answers"),
-    ((asyncpg.InsufficientPrivilegeError,), NotPermitted, "the database does not let our role do that"),
+    ((asyncpg.TooManyConnectionsError,), StoreFull, "the database has no free connections"),
+    ((asyncpg.InvalidAuthorizationSpecificationError,), LoginRefused, "the database server rejected the login"),
+    ((asyncpg.InvalidCatalogNameError,), NoSuchDatabase, "the database was not found"),
+    ((asyncpg.InsufficientPrivilegeError,), NotPermitted, "the database role lacks a required privilege"),
     (
-        # the last of them is what a standby says to who asks for a place in its log
+        # A standby raises the last of these when asked for its WAL position.
         (asyncpg.DiskFullError, asyncpg.ReadOnlySQLTransactionError, asyncpg.ObjectNotInPrerequisiteStateError),
         CannotWrite,
         "the database cannot write",
     ),
-    ((socket.gaierror,), HostUnknown, "the host of the database is unknown"),
+    ((socket.gaierror,), HostUnknown, "the database hostname cannot be resolved"),
     (
         (
             asyncpg.PostgresConnectionError,
@@ -134,21 +137,21 @@ _KNOWN: tuple[tuple[_Classes, type[Exception], str], ...] = (
             OSError,
         ),
         StoreUnavailable,
-        "the database is away",
+        "the database is unavailable",
     ),
 )
-"""What the driver raises, what that is here, and how the sentence about it begins. The first row that fits counts."""
+"""Rows of (driver exceptions, store exception, message prefix). The first matching row is used."""
 
 _GONE = re.compile(r"\b(?:connection|pool) (?:is|was) (?:closed|closing)")
 
 
 @contextmanager
 def translated() -> Iterator[None]:
-    """Turn what the driver raises for a database that is away, busy or unwilling into this room's exceptions."""
+    """Translate driver errors for an unavailable, busy or rejecting database into store exceptions."""
     try:
         yield
     except TimeoutError as fault:
-        raise StoreUnavailable("the database did not answer in time") from fault
+        raise StoreUnavailable("the database did not respond in time") from fault
     except Exception as fault:
         known = _known(fault)
         if known is None:
@@ -158,24 +161,24 @@ def translated() -> Iterator[None]:
 
 def _known(fault: Exception) -> Exception | None:
     if isinstance(fault, asyncpg.CheckViolationError) and "partition constraint" in str(fault):
-        # the row's day got its own partition while it waited to be written to the default one
+        # A partition for the row's day was created while the row waited to be written to the default partition.
         return StoreBusy(f"the database is busy: {_words(fault)}")
     if isinstance(fault, asyncpg.ProtocolViolationError) and "startup parameter" in str(fault):
-        return PoolerInBetween(f"a pooler stands before the database: {_words(fault)}")
+        return PoolerInBetween(f"the database is behind a connection pooler: {_words(fault)}")
     for classes, meaning, sentence in _KNOWN:
         if isinstance(fault, classes):
             return meaning(f"{sentence}: {_words(fault)}")
     if isinstance(fault, asyncpg.InterfaceError) and _GONE.search(str(fault)):
-        # the driver's one class for a connection or pool that is gone and for calling it wrongly
-        return StoreUnavailable(f"the database is away: {_words(fault)}")
+        # asyncpg uses the same class for a closed connection or pool and for API misuse.
+        return StoreUnavailable(f"the database is unavailable: {_words(fault)}")
     return None
 
 
 def _words(fault: Exception) -> str:
-    """What it says in one line, without its details: those quote the row, and payloads have no place in a log."""
+    """Return the error message on one line. Details are omitted because they can quote payloads."""
     if isinstance(fault, asyncpg.TargetServerAttributeNotMatched):
-        return "what answers is a standby, and none that takes writes does"
+        return "only a standby responded, and no writable server was found"
     if isinstance(fault, asyncpg.InternalClientError):
-        return "the connection was cut"  # the driver tells of its own states there
+        return "the connection was lost"  # The driver's message describes its internal state.
     said = fault.args[0] if isinstance(fault, asyncpg.PostgresError) and fault.args else str(fault)
-    return " ".join(_NUMBER.sub("", str(said)).split()) or "the connection was cut"
+    return " ".join(_NUMBER.sub("", str(said)).split()) or "the connection was lost"

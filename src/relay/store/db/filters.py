@@ -1,7 +1,6 @@
-"""What lists and bulk calls may be asked for, and how a filter's words become what statements compare.
+"""Define filters for receipts and dead letters, and convert them to SQL arguments.
 
-Owns the filters of receipts and dead letters. The form of a pattern is checked by whoever takes it in. Invariant: a
-type means here what it means in routing.
+Event type patterns mean the same here as in routing. Callers validate their syntax.
 """
 
 from __future__ import annotations
@@ -16,16 +15,18 @@ from relay.store.db import statements
 from relay.store.db.database import Connection
 
 MOST_OF_A_NAME = 100
-"""How many endpoints one name stands for: the one that bears it, and those removed last. Each is one walk more."""
+"""Maximum number of endpoints that a name matches: the current one and the most recently removed ones. Each adds an
+index scan.
+"""
 
 
 class UnknownConsumer(ValueError):
-    """No endpoint of the tenant bears that name, and none that was removed did."""
+    """The tenant has no current or removed endpoint with that name."""
 
 
 @dataclass(frozen=True, slots=True)
 class ReceiptFilter:
-    """Which receipts: `type` is a pattern as endpoints have them, `since` is included and `until` is not."""
+    """Filters for receipts. `type` is an event type pattern. `since` is inclusive and `until` is exclusive."""
 
     open: bool | None = None
     type: str | None = None
@@ -37,7 +38,7 @@ class ReceiptFilter:
 
 @dataclass(frozen=True, slots=True)
 class DeadLetterFilter:
-    """Which dead letters: `type` is a pattern as endpoints have them, `since` is included and `until` is not."""
+    """Filters for dead letters. `type` is an event type pattern. `since` is inclusive and `until` is exclusive."""
 
     consumer: str | None = None
     reason: DeadReason | None = None
@@ -49,14 +50,13 @@ class DeadLetterFilter:
 
 @dataclass(frozen=True, slots=True)
 class Types:
-    """A pattern as statements compare it: the type itself, or what it begins with; both None for every type."""
+    """An event type pattern as an exact type or a prefix. If both are None, all types match."""
 
     exact: str | None = None
     prefix: str | None = None
 
 
 def types(pattern: str | None) -> Types:
-    """The pattern in these words."""
     if pattern is None or pattern == ALL:
         return Types()
     if pattern.endswith("." + ALL):
@@ -65,13 +65,13 @@ def types(pattern: str | None) -> Types:
 
 
 async def endpoints_of(connection: Connection, tenant: str, consumer: str | None) -> list[UUID] | None:
-    """The tenant's endpoints of that name, removed ones included (the last ones of many); None where no name is given.
+    """Return the ids of the tenant's current and removed endpoints with that name, or None if no name is given.
 
-    Raises `UnknownConsumer`.
+    Raise `UnknownConsumer` if there are none.
     """
     if consumer is None:
         return None
     rows = await connection.fetch(statements.text("endpoints_named"), tenant, consumer, MOST_OF_A_NAME)
     if not rows:
-        raise UnknownConsumer(f"no endpoint (nor a removed one) is named {consumer}")
+        raise UnknownConsumer(f"no current or removed endpoint is named {consumer}")
     return [row[0] for row in rows]

@@ -1,4 +1,4 @@
--- What `relay doctor` asks of a database that may be in any state. Nothing here writes, and the first four need no table.
+-- Read-only queries for `relay doctor`. The first four work on an unmigrated database.
 
 -- name: examine_server
 -- parameters:
@@ -12,7 +12,7 @@ select current_setting('server_version_num')::integer as version_number,
 -- name: foreign_tables
 -- parameters: names text[]
 -- index:
--- Those of the tables that are there and that our role does not own: it could neither migrate nor partition them.
+-- Return the given tables that exist but are not owned by the current role, which cannot migrate or partition them.
 select c.relname::text as name
 from pg_class c
 where c.relnamespace = current_schema()::regnamespace and c.relname = any ($1::text[]) and c.relkind in ('r', 'p')
@@ -23,7 +23,7 @@ order by 1;
 -- name: sessions_by_name
 -- parameters:
 -- index:
--- How many sessions of Relay's processes this database has. Those of another role show no name.
+-- Count Relay's sessions in this database. Sessions of other roles show no name.
 select a.application_name as name, count(*)::integer as sessions
 from pg_stat_activity a
 where a.datname = current_database() and a.application_name like 'relay %'
@@ -32,8 +32,8 @@ group by 1;
 -- name: who_holds_locks
 -- parameters: waiting for so many seconds at least
 -- index:
--- Whom statements of Relay wait for: how many, for how long, and for which table where it is a table's or a row's lock
--- that says so. When a session's transaction began is shown of our own role's and to who may read all statistics.
+-- Return the sessions that block Relay's statements, with the number of waiters, the longest wait, and the table for
+-- table and row locks. Transaction start times are visible only for the same role or with pg_read_all_stats.
 select blocker.pid, b.usename::text as role, b.application_name as name, waiting.relation::regclass::text as "table",
        extract(epoch from clock_timestamp() - min(b.xact_start))::double precision as began_ago,
        count(*)::integer as waiters,

@@ -1,8 +1,8 @@
-"""Pages: a list is read down one index, from a place that the page before it ended at.
+"""Keyset pagination with a bounded cost per page.
 
-Owns the walk. Where no index has everything that is asked for, stretches of one are read, each longer than the last,
-until a page is full or enough was looked at; such a page is short, perhaps empty, and tells where to go on. Invariant:
-places are immutable keys, so a row that is there throughout is shown exactly once, whatever happens beside it.
+When no index covers all filters, one index is scanned in growing windows until the page is full or the windows run out.
+A page can therefore be short or empty and still have a next cursor. Cursors are immutable keys, so a row that exists
+throughout the listing appears exactly once despite concurrent writes.
 """
 
 from __future__ import annotations
@@ -15,24 +15,25 @@ T = TypeVar("T")
 P = TypeVar("P")
 
 WINDOWS = (200, 1_000, 5_000, 5_000, 5_000, 5_000)
-"""How many rows each stretch of one page's walk has."""
+"""Sizes of the successive windows scanned for one page, in rows."""
 
 
 @dataclass(frozen=True, slots=True)
 class Page(Generic[T, P]):
-    """A page of a list; `next` is where the next one begins, None: this was the last."""
+    """A page of results. `next` is the cursor for the next page, or None on the last page."""
 
     items: tuple[T, ...]
     next: P | None
 
 
 Stretch = Callable[[P, int, int], Awaitable[tuple[P | None, Sequence[P]]]]
-"""Reads a stretch: from a place, so many rows, at most so many wanted; answers where it ended (None: at the end of the
-list) and the places of what was found."""
+"""A function that scans one window, given a cursor, a window size and a maximum number of matches. It returns the
+cursor at the end of the window (None at the end of the list) and the cursors of the matching rows.
+"""
 
 
 async def walk(stretch: Stretch[P], before: P, limit: int, windows: Sequence[int] = WINDOWS) -> Page[P, P]:
-    """The places of one page."""
+    """Scan windows and return the cursors of the rows on one page."""
     found: list[P] = []
     for window in windows:
         floor, places = await stretch(before, window, limit + 1 - len(found))

@@ -1,7 +1,7 @@
 """Load the named SQL statements from the `.sql` files beside the store's modules.
 
-A statement starts at its `-- name:` line; `-- parameters:`, `-- index:` and `-- fenced` lines
-below it are checked by the tests. Invariant: no SQL is put together at run time.
+A statement starts at its `-- name:` line. Tests check the `-- parameters:`, `-- index:` and `-- fenced` lines below it.
+No SQL is assembled at run time.
 """
 
 from __future__ import annotations
@@ -21,10 +21,10 @@ _COMMENT = re.compile(r"^\s*--.*\n", re.MULTILINE)
 
 @dataclass(frozen=True, slots=True)
 class Statement:
-    """One named statement.
+    """A named SQL statement.
 
-    `parameters` describe $1, $2 and so on. Each of `indexes` is one that it counts on, or several of which any will do.
-    `fenced` marks a write after a claim.
+    `parameters` describes $1, $2 and so on. The query plan must use one index from each set in `indexes`. `fenced`
+    marks a write that follows a claim and must compare the lease token.
     """
 
     name: str
@@ -35,7 +35,7 @@ class Statement:
 
 
 def parse(source: str) -> list[Statement]:
-    """Split the text of a `.sql` file into its statements, in order. Raises `ValueError` for one without its lines."""
+    """Split a `.sql` file into statements. Raise `ValueError` if one is missing its header lines."""
     parts = _NAME.split(source)[1:]
     return [_statement(name, body) for name, body in zip(parts[::2], parts[1::2], strict=True)]
 
@@ -43,7 +43,7 @@ def parse(source: str) -> list[Statement]:
 def _statement(name: str, body: str) -> Statement:
     parameters = _PARAMETERS.search(body)
     if parameters is None:
-        raise ValueError(f"the statement {name} does not say its parameters and indexes")
+        raise ValueError(f"statement {name} is missing its `-- parameters:` or `-- index:` line")
     index = _INDEX.search(body)
     return Statement(
         name=name,
@@ -66,7 +66,7 @@ def statement_files() -> list[Path]:
 
 @cache
 def load() -> Mapping[str, Statement]:
-    """All statements by name. Raises `ValueError` if two files use one name."""
+    """Return all statements by name. Raise `ValueError` if a name is used twice."""
     found: dict[str, Statement] = {}
     for file in statement_files():
         for statement in parse(file.read_text(encoding="utf-8")):
@@ -77,5 +77,5 @@ def load() -> Mapping[str, Statement]:
 
 
 def text(name: str) -> str:
-    """The SQL of a statement by its name."""
+    """Return the SQL of the named statement."""
     return load()[name].text

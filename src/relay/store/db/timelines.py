@@ -1,7 +1,7 @@
-"""Which server did a piece of work, told by the number of its timeline.
+"""Track which PostgreSQL timelines handled a piece of work.
 
-Owns the note of it, for whoever answers for work that others do deeper down. What is proved of a timeline is the
-barrier's. Invariant: inside `noted` no block that may write has a connection whose server is not in the note.
+A failover starts a new timeline, so a caller that waits for the quorum needs to know where its writes went. Inside
+`track_timelines`, every connection that can write records its server's timeline.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from relay.store.db import statements
 
 @dataclass(slots=True)
 class Note:
-    """The timelines of the servers that worked so far. It is closed with its block, whatever tasks outlive that."""
+    """The timelines seen so far. Tracking stops when the block ends, even for tasks that outlive it."""
 
     timelines: set[int] = field(default_factory=set)
     is_open: bool = True
@@ -29,7 +29,7 @@ _NOTE: ContextVar[Note | None] = ContextVar("timelines", default=None)
 
 @contextmanager
 def noted() -> Iterator[set[int]]:
-    """Note the timelines of the servers that work inside the block, in whichever task it begins."""
+    """Collect the timelines of the servers used inside the block, including by tasks that it starts."""
     note = Note()
     token = _NOTE.set(note)
     try:
@@ -40,7 +40,7 @@ def noted() -> Iterator[set[int]]:
 
 
 async def take_note(connection: asyncpg.pool.PoolConnectionProxy | asyncpg.Connection) -> None:
-    """Ask a session for its server's timeline, if somebody wants to know it. A standby refuses, as it does a write."""
+    """Record the connection's timeline if tracking is active. On a standby this fails as a write would."""
     note = _NOTE.get()
     if note is not None and note.is_open:
         note.timelines.add(await connection.fetchval(statements.text("tell_timeline")))

@@ -1,7 +1,6 @@
-"""The names of requests that re-drive or discard: what is asked for twice under one name is done once.
+"""Store idempotency keys for re-drive and discard requests.
 
-Owns the claim of a name and the answer that is kept with it. Invariant: name, change and answer are one transaction, so
-a name stands exactly if its change was made.
+The key, the change and the response are written in one transaction, so a key exists only if its change was made.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from relay.store.db.errors import StoreBusy
 
 @dataclass(frozen=True, slots=True)
 class RequestKey:
-    """A request's name, and a digest of what makes it this request: its method, its path and its body."""
+    """An idempotency key and a digest of the request's method, path and body."""
 
     key: str
     fingerprint: bytes
@@ -23,37 +22,38 @@ class RequestKey:
 
 @dataclass(frozen=True, slots=True)
 class KeptAnswer:
-    """What a request was answered: every repetition gets these bytes."""
+    """The response that is replayed for repeats of a request."""
 
     status: int
     body: bytes
 
 
 class RequestKeyReused(Exception):
-    """The name belongs to another request."""
+    """The idempotency key was used for a different request."""
 
 
 class RequestUnderWay(StoreBusy):
-    """A request of that name is being carried out; its answer is to be had once it is done."""
+    """A request with the same idempotency key is still running."""
 
 
 async def claim(connection: Connection, tenant: str, key: RequestKey, seconds: float) -> KeptAnswer | None:
-    """Take the name inside a transaction; None: it is ours, and `keep` must follow. Else an earlier request's answer.
+    """Claim the key in the caller's transaction, or return the response of an earlier request.
 
-    Waits for nobody: whoever waited here would keep a connection from those who have something to do. Raises
-    `RequestKeyReused`, and `RequestUnderWay`.
+    If this returns None, the caller must call `store_response`. Raise `RequestKeyReused` if the key belongs to a
+    different request. Raise `RequestInProgress` instead of waiting for a concurrent request, which would tie up a
+    connection.
     """
     if not await connection.fetchval(statements.text("try_request_key"), tenant, key.key):
-        raise RequestUnderWay("a request of that name is under way")
+        raise RequestUnderWay("a request with this idempotency key is in progress")
     if await connection.fetch(statements.text("claim_request_key"), tenant, key.key, key.fingerprint, seconds):
         return None
     row = await connection.fetchrow(statements.text("read_request_key"), tenant, key.key)
-    assert row is not None, "the claim has locked it"
+    assert row is not None, "the claim locked the row"
     if row["fingerprint"] != key.fingerprint:
-        raise RequestKeyReused("another request had that name")
+        raise RequestKeyReused("this idempotency key was used for a different request")
     return KeptAnswer(row["status"], row["answer"])
 
 
 async def keep(connection: Connection, tenant: str, key: RequestKey, answer: KeptAnswer) -> None:
-    """Write down what the request is answered."""
+    """Store the response for a claimed key."""
     await connection.execute(statements.text("keep_answer"), tenant, key.key, answer.status, answer.body)

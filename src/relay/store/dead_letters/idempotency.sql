@@ -1,17 +1,17 @@
--- The names of requests that re-drive or discard.
+-- Idempotency keys for re-drive and discard requests.
 
 -- name: try_request_key
 -- parameters: tenant, key
 -- index:
--- Whether no other transaction has the name; it is ours until this one ends. Waits for nobody. That two names might share
--- a number costs the second a moment.
+-- Try to lock the key until the transaction ends, without waiting. A hash collision only makes the second request
+-- retry.
 select pg_try_advisory_xact_lock(hashtextextended(k.key, hashtextextended(k.tenant, 0)))
 from (values ($1::text, $2::text)) as k (tenant, key);
 
 -- name: claim_request_key
 -- parameters: tenant, key, fingerprint, seconds
 -- index: request_keys_pkey
--- Answers a row if the name is free (or its time was over). A row that is not answered is locked all the same.
+-- Return a row if the key is new or expired. An existing row is locked either way.
 insert into request_keys as k (tenant, key, fingerprint, expires_at)
 values ($1, $2, $3, now() + $4::double precision * interval '1 second')
 on conflict (tenant, key) do update

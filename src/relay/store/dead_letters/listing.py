@@ -1,7 +1,7 @@
-"""Dead letters: what waits for a person, newest first.
+"""List and group dead letters, and select them for bulk operations.
 
-Owns the list, its groups and the choice of what a bulk call is about. Dead deliveries and events that matched no rule
-are one list. Invariant: a page is of one moment; what was discarded or sent again is in none.
+Dead deliveries and events that matched no routing rule appear in one list. Each page comes from one snapshot. Discarded
+and re-driven dead letters are excluded.
 """
 
 from __future__ import annotations
@@ -24,35 +24,36 @@ from relay.store.db.filters import DeadLetterFilter, endpoints_of, types
 from relay.store.db.paging import Page, Stretch, walk
 
 PICK_WINDOWS = (1_000, 5_000, 5_000, 5_000, 5_000)
-"""How many rows each stretch of one bulk call's walk has."""
+"""Sizes of the successive windows scanned for one bulk operation, in rows."""
 
 LONG_AGO = datetime.min.replace(tzinfo=UTC)
 
 MOST_COUNTED = 10_000
 MOST_COUNTED_OF_A_GROUP = 10_000
-"""How many dead letters are counted for a page of groups in all, and at most of each: a person needs no more to choose,
-and a million of them must not cost more than that. Of those that were not vacuumed since they died each costs a row."""
+"""Limits on counting for a page of groups, in total and per group. They keep the cost constant with millions of dead
+letters, where each row that has not been vacuumed yet needs a heap fetch.
+"""
 
 _FIRST = UUID(int=0)
 
 
 class DeadPlace(NamedTuple):
-    """A place in the list. The instant counts to the microsecond."""
+    """A position in the dead-letter list, with microsecond precision."""
 
     at: datetime
     id: UUID
 
 
 DEAD_NEWEST = DeadPlace(datetime.max.replace(tzinfo=UTC), UUID(int=(1 << 128) - 1))
-"""The place before the newest dead letter."""
+"""The cursor for the first page."""
 
 
 @dataclass(frozen=True, slots=True)
 class DeadLetter:
-    """A dead delivery, or an event that matched no rule: that has no delivery, endpoint and consumer.
+    """A dead delivery, or an event that matched no rule. The latter has no delivery, endpoint or consumer.
 
-    `display_url` is what the last attempt was sent to, None where none was made. `was_received` says that the
-    endpoint had the event and never acked it.
+    `display_url` is the URL of the last attempt, if there was one. `was_received` means that the endpoint received the
+    event but never acknowledged it.
     """
 
     receipt_id: UUID
@@ -70,26 +71,26 @@ class DeadLetter:
 
     @property
     def place(self) -> DeadPlace:
-        """Where it stands in the list."""
+        """This dead letter's position in the list."""
         return DeadPlace(self.dead_at, self.delivery_id or self.receipt_id)
 
 
 class GroupPlace(NamedTuple):
-    """A place in the list of groups."""
+    """A position in the list of groups."""
 
     endpoint: UUID
     reason: str
 
 
 FIRST_GROUP = GroupPlace(_FIRST, DeadReason.EXHAUSTED)
-"""The place before the first group: no endpoint has that id. What no endpoint wanted comes next, then the endpoints."""
+"""The cursor for the first page of groups. No endpoint has this id. Unrouted events are listed first."""
 
 
 @dataclass(frozen=True, slots=True)
 class DeadGroup:
-    """The dead letters of one endpoint and reason; those that no endpoint wanted are one group without an endpoint.
+    """The dead letters of one endpoint and reason. Unrouted events form one group without an endpoint.
 
-    `more` says that there are more than `count`.
+    `more` means that counting stopped at `count`.
     """
 
     endpoint_id: UUID | None
@@ -103,13 +104,13 @@ class DeadGroup:
 
     @property
     def place(self) -> GroupPlace:
-        """Where it stands in the list."""
+        """This group's position in the list."""
         return GroupPlace(self.endpoint_id or _FIRST, self.reason)
 
 
 @dataclass(frozen=True, slots=True)
 class Grouped:
-    """A page of groups, where the next one begins, and the moment that it is of."""
+    """A page of groups, with the next cursor and the time of its snapshot."""
 
     groups: tuple[DeadGroup, ...]
     next: GroupPlace | None
@@ -118,7 +119,7 @@ class Grouped:
 
 @dataclass(frozen=True, slots=True)
 class Picked:
-    """What a bulk call is about, the oldest first, and where the next one goes on; None: there is no more of it."""
+    """The dead letters selected for a bulk operation, oldest first. `next` is None if none remain."""
 
     deliveries: tuple[UUID, ...]
     unrouted: tuple[UUID, ...]
@@ -126,12 +127,12 @@ class Picked:
 
     @property
     def count(self) -> int:
-        """How many dead letters that are."""
+        """The number of selected dead letters."""
         return len(self.deliveries) + len(self.unrouted)
 
 
 class DeadLetters:
-    """The dead letters of one database."""
+    """Read access to the dead-letter queue."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
@@ -139,7 +140,7 @@ class DeadLetters:
     async def list(
         self, tenant: str, wanted: DeadLetterFilter, *, before: DeadPlace = DEAD_NEWEST, limit: int
     ) -> Page[DeadLetter, DeadPlace]:
-        """Dead letters of the tenant, those before the place. Raises `UnknownConsumer`."""
+        """List the tenant's dead letters older than `before`, newest first. Can raise `UnknownConsumer`."""
         before = before if wanted.until is None else min(before, DeadPlace(wanted.until, _FIRST))
         async with self._database.snapshot() as connection:
             endpoints = await endpoints_of(connection, tenant, wanted.consumer)
@@ -152,13 +153,13 @@ class DeadLetters:
             return Page(await _show(connection, tenant, page.items, unrouted), page.next)
 
     async def groups(self, tenant: str, *, after: GroupPlace = FIRST_GROUP, limit: int) -> Grouped:
-        """The tenant's dead letters by endpoint and reason, in the order of both, those after the place."""
+        """List the tenant's dead letters grouped and ordered by endpoint and reason."""
         async with self._database.snapshot() as connection:
             unrouted = await connection.fetchrow(statements.text("group_unrouted"), tenant, MOST_COUNTED_OF_A_GROUP)
             rows = await connection.fetch(
                 statements.text("group_dead_letters"), tenant, *after, limit + 1, MOST_COUNTED, MOST_COUNTED_OF_A_GROUP
             )
-        assert unrouted is not None, "it counts"
+        assert unrouted is not None, "an aggregate returns one row"
         if after == FIRST_GROUP and unrouted["count"]:
             rows.insert(0, unrouted)
         groups = tuple(_group(row) for row in rows[:limit])
@@ -174,10 +175,11 @@ async def pick(
     after: DeadPlace | None = None,
     redrivable: RuleSet | None = None,
 ) -> Picked:
-    """The oldest `limit` dead letters after the place that are wanted; fewer where many are looked at in vain.
+    """Select up to `limit` matching dead letters after the cursor, oldest first.
 
-    With `redrivable`, the rules in force, those are left out that cannot be sent again: what removed endpoints are owed
-    and what no rule matches. They would stand in the way of the others call after call. Raises `UnknownConsumer`.
+    The scan is bounded, so it can return fewer when few rows match. Pass the current rules as `redrivable` to skip
+    deliveries to removed endpoints and events that still match no rule. Otherwise, those would fill every batch. Can
+    raise `UnknownConsumer`.
     """
     endpoints = await endpoints_of(connection, tenant, wanted.consumer)
     unrouted: set[UUID] = set()
@@ -196,7 +198,7 @@ async def pick(
 
 
 def _routable(tenant: str, rules: RuleSet | None) -> tuple[bool, list[str], list[str]]:
-    """Every event, or those of these types and of the types that begin so."""
+    """Return the SQL arguments for routable event types: whether all match, the exact types, and the prefixes."""
     if rules is None:
         return True, [], []
     patterns = [types(pattern) for pattern in rules.patterns(tenant)]
@@ -225,7 +227,7 @@ def _pick_stretch(
     picking: tuple[str, tuple[object, ...]],
     unrouted: set[UUID],
 ) -> Stretch[DeadPlace]:
-    """Like `_stretch`, the other way."""
+    """Like `_list_scan`, but oldest first."""
     name, more = picking
     kind = types(wanted.type)
 
@@ -243,7 +245,7 @@ def _pick_stretch(
 
 
 def _walk_of(wanted: DeadLetterFilter, endpoints: list[UUID] | None) -> tuple[str, tuple[object, ...]]:
-    """The walk along the index that leaves the least to be looked at in vain."""
+    """Choose the statement with the most selective index, and return its name and extra arguments."""
     if endpoints is not None:
         return "walk_dead_letters_of_consumer", (endpoints, wanted.reason)
     if wanted.reason is DeadReason.NO_ROUTE:
@@ -260,7 +262,7 @@ def _stretch(
     endpoints: list[UUID] | None,
     unrouted: set[UUID],
 ) -> Stretch[DeadPlace]:
-    """Notes in `unrouted` which of the places are receipts rather than deliveries."""
+    """Return a window scan that also collects the ids of unrouted receipts in `unrouted`."""
     name, more = _walk_of(wanted, endpoints)
     kind = types(wanted.type)
     since = wanted.since or LONG_AGO
@@ -282,7 +284,7 @@ async def _of_receipt(
     unrouted: set[UUID],
     redrivable: RuleSet | None = None,
 ) -> list[DeadPlace]:
-    """The places of a receipt's dead letters, the oldest first: they are few, so there is no walk."""
+    """Return the cursors of a receipt's dead letters, oldest first. They are few enough to read at once."""
     kind = types(wanted.type)
     rows = await connection.fetch(
         statements.text("find_dead_letters_of_receipt"),
@@ -302,7 +304,6 @@ async def _of_receipt(
 
 
 def _cut(places: Sequence[DeadPlace], limit: int) -> Page[DeadPlace, DeadPlace]:
-    """The first page of what is left of a list."""
     return Page(tuple(places[:limit]), places[limit - 1] if len(places) > limit else None)
 
 
@@ -312,8 +313,7 @@ def _group(row: asyncpg.Record) -> DeadGroup:
 
 
 def _read(row: asyncpg.Record | None, unrouted: set[UUID]) -> tuple[DeadPlace | None, Sequence[DeadPlace]]:
-    """A stretch as its statement answers it."""
-    assert row is not None, "a walk answers one row"
+    assert row is not None, "a window scan returns one row"
     unrouted.update(each for each, is_delivery in zip(row["ids"], row["deliveries"], strict=True) if not is_delivery)
     floor = DeadPlace(row["floor_at"], row["floor_id"]) if row["floor_at"] else None
     return floor, list(starmap(DeadPlace, zip(row["ats"], row["ids"], strict=True)))

@@ -1,7 +1,8 @@
--- What waits for a person: dead deliveries, and events that matched no rule. A walk reads like those in history.sql, by
--- the pair of `dead_at` and id. A pick is such a walk the other way, the oldest first, for bulk calls; it
--- leaves out what cannot be sent again, if that is asked. A pick looks each endpoint up once, and receipts only where a
--- type is asked for, in order and until it has enough: most of a count's time would go there.
+-- The dead-letter queue: dead deliveries, and events that matched no rule.
+--
+-- The walk_* statements scan one window by (dead_at, id), newest first, like those in history/listing.sql. The pick_*
+-- statements scan oldest first for bulk operations and can skip rows that cannot be re-driven. Lookups dominate their
+-- cost, so they read each endpoint once, and read receipts only for a type filter and only until they have enough.
 
 -- name: walk_dead_letters
 -- parameters: tenant, before at, before id, since, window, wanted, exact type, type prefix
@@ -108,7 +109,8 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint 
 -- name: show_dead_deliveries
 -- parameters: tenant, deliveries uuid[]
 -- index: deliveries_pkey, receipts_pkey, endpoints_pkey, delivery_attempts_pkey
--- With the address of the last attempt, if any was made. An id carries the gateway's clock, hence the day before it.
+-- Include the URL of the last attempt, if any. The timestamp in an id comes from the gateway's clock, so the search
+-- starts one day earlier.
 select d.receipt_id, d.id as delivery_id, d.endpoint_id, e.name as consumer, r.type, r.event_id,
        d.dead_reason::text as reason, d.last_error, d.attempts, a.display_url, d.dead_at,
        d.received_at is not null as was_received
@@ -137,7 +139,7 @@ where r.tenant = $1;
 -- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, of living endpoints boolean,
 --             of every type boolean, of types text[], of types that begin so text[]
 -- index: deliveries_dead, receipts_unrouted or receipts_unrouted_page, receipts_pkey, endpoints_pkey
--- The last three are about events that matched no rule.
+-- The last three parameters apply to events that matched no rule.
 with dead as (
     select d.dead_at as at, d.id, d.receipt_id, d.endpoint_id from deliveries d
     where (d.tenant, d.dead_at, d.id) > ($1, $2::timestamptz, $3::uuid) and d.tenant <= $1
@@ -257,7 +259,7 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
 -- parameters: tenant, receipt, first delivery id, last delivery id, exact type, type prefix, endpoints uuid[], reason,
 --             of living endpoints boolean, of every type boolean, of types text[], of types that begin so text[]
 -- index: receipts_pkey or receipts_page, deliveries_pkey
--- All of them, the oldest first. The last four as in the picks.
+-- Return all matches, oldest first. The last four parameters are the same as in pick_dead_letters.
 with of_receipt as materialized (
     select r.id, r.type, r.unrouted_at from receipts r
     where r.tenant = $1 and r.id = $2
@@ -285,11 +287,11 @@ select f.at, f.id, f.delivery from found f order by f.at, f.id;
 -- name: group_dead_letters
 -- parameters: tenant, after endpoint, after reason, groups, counted in all, counted at most of each
 -- index: deliveries_dead_group, endpoints_pkey
--- Steps from group to group along the index, and counts each in it, so far as its share of what is counted in all goes.
+-- See functions/group_dead_letters.sql.
 select * from group_dead_letters($1, $2, $3::text::dead_reason, $4, $5, $6);
 
 -- name: group_unrouted
 -- parameters: tenant, counted at most
 -- index: receipts_unrouted
--- What no endpoint wanted is one group. With the moment of it all.
+-- See functions/group_unrouted.sql.
 select * from group_unrouted($1, $2);

@@ -1,8 +1,7 @@
-"""Re-drives and discards: what waits for a person, in the hands of one.
+"""Re-drive and discard deliveries.
 
-Owns these changes. Each request is one transaction, with its name if it has one. Invariant: what is being sent right
-now is left alone, so no re-drive takes a delivery from its holder; and a receipt is open exactly while something of it
-is owed.
+Each request runs in one transaction together with its idempotency key. A leased delivery is never re-driven. A receipt
+is open exactly as long as it has a delivery that is neither acknowledged nor discarded.
 """
 
 from __future__ import annotations
@@ -32,7 +31,7 @@ from relay.store.dead_letters.listing import DeadPlace, Picked, pick
 from relay.store.history.receipts import DeliveryView, delivery_view
 
 MOST_FAN_OUT = 20_000
-"""How many deliveries one bulk call makes for events that had matched no rule; those of the first are made anyway."""
+"""Maximum number of deliveries that one bulk operation creates for unrouted events. The first event may exceed it."""
 
 _RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...]]])
 
@@ -40,12 +39,12 @@ Entropy = Callable[[int], bytes]
 
 
 class NotRedrivable(Exception):
-    """The delivery cannot be sent again as it stands; the text says why."""
+    """The delivery cannot be re-driven in its current state. The message gives the reason."""
 
 
 @dataclass(frozen=True, slots=True)
 class Redriven:
-    """A delivery that is sent again."""
+    """A delivery that was queued again."""
 
     id: UUID
     endpoint_id: UUID
@@ -55,9 +54,9 @@ class Redriven:
 
 @dataclass(frozen=True, slots=True)
 class Counted:
-    """How many dead letters a bulk call was about, and whether there are more of them.
+    """The number of dead letters that a bulk operation covered, and whether more remain.
 
-    `next` is what the next call goes on after; None: it begins with the oldest.
+    `next` is the cursor for the next call. None means that it starts from the oldest.
     """
 
     count: int
@@ -67,7 +66,7 @@ class Counted:
 
 @dataclass(frozen=True, slots=True)
 class Effect:
-    """What a change brings about outside of the database: whether something is due anew, and what to tell."""
+    """The work to do after commit: whether to wake dispatchers, and which telemetry events to emit."""
 
     owes_anew: bool = False
     happenings: tuple[Happening, ...] = ()
@@ -75,7 +74,7 @@ class Effect:
 
 @dataclass(frozen=True, slots=True)
 class Performed:
-    """What a request is answered; `replayed` if an earlier one of that name did the work."""
+    """The response to a request. `replayed` means that an earlier request with the same key did the work."""
 
     answer: KeptAnswer
     replayed: bool
@@ -84,7 +83,7 @@ class Performed:
 
 @dataclass(slots=True)
 class _Notes:
-    """What a transaction did so far."""
+    """The changes that a transaction has made so far."""
 
     owes_anew: bool = False
     redriven: set[UUID] = field(default_factory=set)
@@ -100,7 +99,7 @@ class _Notes:
 
 
 class _Owed(NamedTuple):
-    """A delivery made for an event that had matched no rule."""
+    """A delivery created for a previously unrouted event."""
 
     id: UUID
     receipt_id: UUID
@@ -110,7 +109,7 @@ class _Owed(NamedTuple):
 
 
 class Redrive:
-    """The changes that one request may make, inside its transaction and for its tenant alone."""
+    """The re-drive and discard operations of one request, scoped to its transaction and tenant."""
 
     def __init__(self, connection: Connection, tenant: str, entropy: Entropy, author: Author | None = None) -> None:
         self._connection = connection
@@ -121,15 +120,16 @@ class Redrive:
 
     @property
     def effect(self) -> Effect:
-        """What these changes bring about once they are committed."""
+        """The work to do once these changes are committed."""
         return self._notes.effect()
 
     async def receipt(self, receipt: UUID, *, consumer: str | None = None) -> tuple[Redriven, ...] | None:
-        """Send again what of the receipt is not acknowledged and not being sent right now; None if there is none.
+        """Re-drive a receipt's unacknowledged deliveries, except those in flight. Return None if it does not exist.
 
-        Dead letters come back, given up or not, and what waits for a retry or an explicit ack starts over. An event
-        that had matched no rule is routed anew by the rules now in force, to all that they name or to the one consumer
-        alone. Raises `UnknownConsumer`, and `NotRedrivable` where that one subscribes to no such event.
+        This includes dead letters, even discarded ones, and deliveries waiting for a retry or an explicit ack. An
+        unrouted event is routed again with the current rules. `consumer` limits the re-drive to one endpoint. Raise
+        `UnknownConsumer` if that endpoint is unknown, or `NotRedrivable` if it does not subscribe to the unrouted
+        event.
         """
         endpoints = await endpoints_of(self._connection, self._tenant, consumer)
         found = await self._connection.fetchrow(statements.text("find_receipt"), self._tenant, receipt)
@@ -151,15 +151,15 @@ class Redrive:
         return await self._redrive([row["id"] for row in owed], "unacked")
 
     async def delivery(self, delivery: UUID) -> DeliveryView | None:
-        """Send this one again, even if it was delivered; answers how it stands then, None if there is none.
+        """Re-drive a delivery, even a successful one. Return its new state, or None if it does not exist.
 
-        Raises `NotRedrivable` while it is being sent, and where its endpoint was removed.
+        Raise `NotRedrivable` if it is in flight or its endpoint was removed.
         """
         held = await self._connection.fetchrow(statements.text("lock_delivery"), self._tenant, delivery)
         if held is None:
             return None
         if held["leased"]:
-            raise NotRedrivable("the delivery is being sent right now; wait for the outcome")
+            raise NotRedrivable("the delivery is being sent right now; wait for the attempt to finish")
         if held["removed"]:
             raise NotRedrivable("the delivery's endpoint was removed")
         await self._redrive([delivery], "any")
@@ -172,9 +172,9 @@ class Redrive:
     async def redrive_dead_letters(
         self, wanted: DeadLetterFilter, *, limit: int = 1000, after: DeadPlace | None = None, dry_run: bool = False
     ) -> Counted:
-        """Send the oldest `limit` dead letters of these again, or (`dry_run`) count them.
+        """Re-drive the oldest `limit` matching dead letters. With `dry_run`, only count them.
 
-        Those of removed endpoints are neither sent nor counted, nor are events that still match no rule. Raises
+        Deliveries to removed endpoints and events that still match no rule are skipped and not counted. Can raise
         `UnknownConsumer`.
         """
         rules = await self._rules()
@@ -188,9 +188,9 @@ class Redrive:
     async def discard_dead_letters(
         self, wanted: DeadLetterFilter, *, limit: int = 1000, after: DeadPlace | None = None, dry_run: bool = False
     ) -> Counted:
-        """Give the oldest `limit` dead letters of these up, or (`dry_run`) count them.
+        """Discard the oldest `limit` matching dead letters. With `dry_run`, only count them.
 
-        A receipt of which nothing else is owed closes as incomplete. Raises `UnknownConsumer`.
+        A receipt with nothing else outstanding closes as incomplete. Can raise `UnknownConsumer`.
         """
         picked = await pick(self._connection, self._tenant, wanted, limit=limit, after=after)
         if dry_run:
@@ -210,12 +210,12 @@ class Redrive:
         return counted
 
     async def as_of(self) -> datetime:
-        """The moment of these changes, by the database's clock: what died by then has died before it."""
+        """Return a database timestamp just after the transaction's start, for use as an exclusive `until`."""
         moment: datetime = await self._connection.fetchval(statements.text("moment_of_change"))
         return moment
 
     async def _enter_bulk(self, action: AuditAction, wanted: DeadLetterFilter, counted: Counted) -> None:
-        """What found nothing has changed nothing."""
+        """Write an audit entry unless the operation matched nothing."""
         if counted.count:
             asked = {name: value for name, value in asdict(wanted).items() if value is not None}
             receipt = asked.pop("receipt", None)
@@ -234,7 +234,7 @@ class Redrive:
         held = await self._lock({*(row["receipt_id"] for row in rows), *picked.unrouted})
         await self._reopen(rows)
         routed, left = await self._make([row for row in held if row["unrouted"]], rules)
-        # what was left stands before that place
+        # Events that were left for later come before `picked.next`, so keep the old cursor.
         following = after if left else picked.next
         count = len(rows) + len({each.receipt_id for each in routed})
         return Counted(count, left or picked.next is not None, following)
@@ -248,7 +248,7 @@ class Redrive:
         return tuple(Redriven(row["id"], row["endpoint_id"], row["consumer"], row["generation"]) for row in rows)
 
     async def _reopen(self, rows: Sequence[asyncpg.Record]) -> None:
-        """Take back from the receipts what these deliveries had counted there."""
+        """Reopen the receipts of these deliveries and subtract their earlier acks and discards."""
         acks: Counter[UUID] = Counter()
         discards: Counter[UUID] = Counter()
         for row in rows:
@@ -266,18 +266,20 @@ class Redrive:
         self._notes.owes_anew |= bool(rows)
 
     async def _route(self, receipt: UUID, endpoints: Sequence[UUID] | None) -> tuple[Redriven, ...]:
-        """Route an event anew that had matched no rule, given up or not; if endpoints are given, to these alone."""
+        """Route an unrouted event again, even if it was discarded. `endpoints` restricts the targets."""
         rules = await self._rules()
         if endpoints is not None:
             rules = RuleSet(rules.version, tuple(rule for rule in rules.rules if rule.endpoint_id in endpoints))
         held = [row for row in await self._lock({receipt}) if row["unrouted"] or row["given_up"]]
         made, _ = await self._make(held, rules)
         if endpoints is not None and held and not made:
-            raise NotRedrivable(f"the consumer does not subscribe to {held[0]['type']}; give it the event type first")
+            raise NotRedrivable(
+                f"the endpoint does not subscribe to {held[0]['type']}; add that event type to the endpoint first"
+            )
         return tuple(Redriven(each.id, each.endpoint_id, each.consumer, 0) for each in made)
 
     async def _make(self, held: Sequence[asyncpg.Record], rules: RuleSet) -> tuple[list[_Owed], bool]:
-        """Make the deliveries of these events; answers them, and whether some events were left for another call."""
+        """Create deliveries for these events. Return them and whether any events were left for another call."""
         made: list[_Owed] = []
         fan_outs: dict[UUID, int] = {}
         left = False
@@ -312,16 +314,16 @@ class Redrive:
         ]
 
     async def _lock(self, receipts: Iterable[UUID]) -> Sequence[asyncpg.Record]:
-        """Lock receipts, all of a change at once, in their order."""
+        """Lock receipts in id order. Pass all receipts of a change in one call to avoid deadlocks."""
         rows: Sequence[asyncpg.Record] = await self._connection.fetch(
             statements.text("lock_receipts"), self._tenant, list(receipts)
         )
         return rows
 
     async def _rules(self) -> RuleSet:
-        """The tenant's rules as they are now."""
+        """Load the tenant's current routing rules."""
         row = await self._connection.fetchrow(statements.text("tenant_rules"), self._tenant)
-        assert row is not None, "the first migration writes the versions row"
+        assert row is not None, "the first migration creates the versions row"
         return RuleSet(
             row["rules"],
             tuple(
@@ -332,7 +334,7 @@ class Redrive:
 
 
 class Redrives:
-    """The re-drives and discards of one database."""
+    """A runner for re-drive and discard requests."""
 
     def __init__(self, database: Database, *, entropy: Entropy, key_retention_seconds: float) -> None:
         self._database = database
@@ -346,11 +348,10 @@ class Redrives:
         work: Callable[[Redrive], Awaitable[KeptAnswer]],
         author: Author | None = None,
     ) -> Performed:
-        """Do what a request asks for, in one transaction; once, if it has a name. What it does is the author's.
+        """Run `work` in one transaction and attribute its changes to `author`.
 
-        What a request of that name did is not done again, and its answer given again. Whatever `work` raises undoes all
-        of it, the name's claim included. Raises `RequestKeyReused`, `RequestUnderWay` while one of that name is carried
-        out, and `StoreBusy` where nothing was done because of others' locks.
+        If `key` was used before, replay the stored response instead. An exception from `work` rolls back everything,
+        including the key. Can raise `RequestKeyReused`, `RequestUnderWay`, or `StoreBusy` after a lock conflict.
         """
         async with self._database.transaction() as connection:
             if key is not None:

@@ -1,5 +1,5 @@
--- Re-drives and discards. Locks are taken in the one order: deliveries by id, then receipts by id. A delivery that
--- somebody holds under a lease is left alone, so nothing here needs a token.
+-- Re-drives and discards. Locks are always taken in the same order: deliveries by id, then receipts by id. Leased
+-- deliveries are skipped, so these statements need no lease token.
 
 -- name: find_receipt
 -- parameters: tenant, receipt
@@ -11,7 +11,7 @@ where r.tenant = $1 and r.id = $2 and r.void_at is null
 -- name: deliveries_of_receipt
 -- parameters: tenant, receipt, first delivery id, last delivery id, endpoints uuid[]
 -- index: deliveries_pkey or deliveries_of_endpoint
--- All of them, or (endpoints given) those to these.
+-- A null list of endpoints matches all of the receipt's deliveries.
 select d.id from deliveries d
 where d.tenant = $1 and d.receipt_id = $2 and d.id between $3 and $4
   and ($5::uuid[] is null or d.endpoint_id = any ($5))
@@ -29,11 +29,13 @@ order by d.id for no key update of d;
 -- name: redrive_deliveries
 -- parameters: tenant, deliveries uuid[], which text, dead before timestamptz or null
 -- index: deliveries_pkey, endpoints_pkey, journal_pkey
--- Sends again: in a new generation, due now, under the same id. Which: `any`; `unacked`, but for what waits for its first
--- attempt anyway; or `dead`, of which a person gave up none, and which died before that: one that was chosen and died once more meanwhile is
--- another death. What removed endpoints are owed stays as it is; one that is
--- removed meanwhile has it buried again by the reaper. The event must be there, and is from now on until the end of the
--- transaction: that it was read keeps its day from being pruned.
+-- Start a new generation of each delivery, due now and with the same id. `which` is `any`, `unacked` (except those
+-- still waiting for their first attempt) or `dead` (not discarded, and dead before the given time, which skips a
+-- delivery that failed again after it was selected).
+--
+-- Deliveries to removed endpoints are skipped. If an endpoint is removed concurrently, the reaper dead-letters its
+-- deliveries again. The event must still exist, and reading it blocks the pruning of its day until the transaction
+-- ends.
 with held as materialized (
     select d.id, d.acked_at, d.dead_at, d.discarded_at is not null as discarded
     from deliveries d join endpoints e on e.id = d.endpoint_id
@@ -63,7 +65,7 @@ order by m.id;
 -- name: discard_deliveries
 -- parameters: tenant, deliveries uuid[], dead before timestamptz or null
 -- index: deliveries_pkey
--- As above, one that died once more meanwhile is left.
+-- Skip a delivery that failed again after it was selected.
 with held as materialized (
     select d.id from deliveries d
     where d.tenant = $1 and d.id = any ($2::uuid[]) and d.status = 'dead' and d.discarded_at is null
@@ -77,9 +79,9 @@ returning d.id, d.receipt_id;
 -- name: lock_receipts
 -- parameters: tenant, receipts uuid[]
 -- index: receipts_pkey, journal_pkey
--- The tenant is compared in a way that no index serves: each receipt is found by its id, even in an early plan.
--- `unrouted` tells that an event waits because no rule matched it, `given_up` that it was given up since. The event is
--- read for the same reason as above.
+-- The tenant comparison cannot use an index, which forces a lookup by id even in a plan made for an empty table.
+-- `unrouted` marks an event that matched no rule, and `given_up` marks one that was then discarded. Reading the event
+-- blocks the pruning of its day.
 select r.id, r.type, r.journal_day, r.unrouted_at is not null as unrouted,
        r.expected = 0 and r.discarded > 0 as given_up
 from receipts r
@@ -90,7 +92,7 @@ order by r.id for no key update;
 -- name: reopen_receipts
 -- parameters: tenant, receipts uuid[], acks taken back integer[], discards taken back integer[]
 -- index: receipts_pkey
--- They are locked by lock_receipts before.
+-- Requires lock_receipts.
 update receipts r
 set acked = r.acked - b.acks, discarded = r.discarded - b.discards, redriven = true, outcome = null, closed_at = null
 from unnest($2::uuid[], $3::integer[], $4::integer[]) as b (id, acks, discards)
@@ -99,7 +101,7 @@ where r.id = b.id and r.tenant is not distinct from $1;
 -- name: give_up_receipts
 -- parameters: tenant, receipts uuid[], discards integer[]
 -- index: receipts_pkey
--- They are locked by lock_receipts before. Answers which of them are closed by this.
+-- Requires lock_receipts. Return whether each receipt is now closed.
 update receipts r
 set discarded = r.discarded + b.discards, unrouted_at = null,
     outcome = closing_outcome(r.expected, r.acked, r.discarded + b.discards, r.redriven),
@@ -111,7 +113,7 @@ returning r.id, r.outcome is not null as closed;
 -- name: tenant_rules
 -- parameters: tenant
 -- index: endpoints_page or endpoints_pkey
--- The rules in force, in the order in which the gateway has them.
+-- Return the current routing rules in the order that the gateway uses.
 select v.rules,
        (select jsonb_agg(jsonb_build_array(e.id, e.name, e.event_types) order by e.id)
         from endpoints e where e.tenant = $1 and e.removed_at is null)::text as rules_json
@@ -128,7 +130,7 @@ order by d.id;
 -- name: route_receipts
 -- parameters: tenant, receipts uuid[], fan_outs integer[], rules version
 -- index: receipts_pkey
--- They are locked by lock_receipts before, and had matched no rule.
+-- Record the fan-out of previously unrouted events. Requires lock_receipts.
 update receipts r
 set expected = b.fan_out, rules_version = $4, reason = null, unrouted_at = null, routed_at = now(), discarded = 0,
     redriven = true, outcome = null, closed_at = null
@@ -138,5 +140,6 @@ where r.id = b.id and r.tenant is not distinct from $1;
 -- name: moment_of_change
 -- parameters:
 -- index:
--- The next whole millisecond, which is as fine as answers write: what died by this transaction's time died before it.
+-- Round the transaction's start up to the next millisecond, which is the precision of API timestamps. Everything
+-- dead-lettered by the start is strictly earlier.
 select date_trunc('milliseconds', now()) + interval '1 millisecond';

@@ -1,9 +1,8 @@
-"""Whether this process's secret keys are its installation's, and putting secrets away under them.
+"""Check this process's encryption keys against the database, and store secrets with them.
 
-Owns the marks: a text sealed under each key that was ever the newest of a process, with the key's fingerprint, until
-that key is retired. Invariants: a process that starts can open whatever any other has sealed, so that a missing key is
-told at the start and not by deliveries that never leave; and nothing is sealed under a key that is retired, so that
-what has retired one may say that nobody needs it any more.
+Each key that has been any process's newest key has a marker: a known text encrypted with it, plus its fingerprint. A
+starting process must decrypt every active marker, so a missing key fails at startup instead of stalling deliveries.
+Nothing is encrypted with a retired key, so a retired key can safely be deleted.
 """
 
 from __future__ import annotations
@@ -24,19 +23,19 @@ _MARK = Secret("relay")
 
 
 class OtherKeys(Exception):
-    """The database's secrets may be sealed under a key that this process does not have."""
+    """Stored secrets may be encrypted with a key that this process does not have."""
 
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """A text that was sealed under a key; its fingerprint is None if it is of before those were kept."""
+    """A known text encrypted with a key. `key_id` is None for markers that predate fingerprints."""
 
     sealed: bytes
     key_id: bytes | None
 
 
 class Lacking(Enum):
-    """What a vault may lack of the keys that the database's secrets were sealed with."""
+    """How many of the database's active keys a vault may be missing."""
 
     NONE = "none"
     SOME = "some"
@@ -44,9 +43,10 @@ class Lacking(Enum):
 
 
 async def agree_on_keys(database: Database, vault: Vault, *, may_lack: Lacking = Lacking.NONE) -> list[Mark]:
-    """Leave a mark of the vault's newest key, unless one is there. One transaction. Answers the marks of lacking keys.
+    """Add a marker for the vault's newest key if needed, and return the markers of missing keys.
 
-    Raises `OtherKeys` if the vault lacks more of the keys that are not retired than it may, and `StoreUnavailable`.
+    Raise `EncryptionKeyMismatch` if more active keys are missing than `allow_missing` permits. Can raise
+    `StoreUnavailable`.
     """
     async with database.transaction() as connection:
         await connection.execute(statements.text("lock_key_marks"))
@@ -69,9 +69,9 @@ async def agree_on_keys(database: Database, vault: Vault, *, may_lack: Lacking =
 
 
 async def check_keys(database: Database, vault: Vault) -> bool:
-    """Whether the vault's keys open what is in the database; False if nothing was ever sealed there. Leaves no mark.
+    """Check that the vault has every active key, without writing. Return False if no key was ever registered.
 
-    Raises `OtherKeys` and `StoreUnavailable`.
+    Raise `EncryptionKeyMismatch` if a key is missing. Can raise `StoreUnavailable`.
     """
     async with database.connection() as connection:
         rows = await connection.fetch(statements.text("list_key_marks"))
@@ -83,8 +83,7 @@ async def check_keys(database: Database, vault: Vault) -> bool:
 
 
 async def marked(database: Database, vault: Vault) -> dict[bytes, bool]:
-    """Which of the vault's keys were ever the newest of a process, and whether each is retired. Raises
-    `StoreUnavailable`."""
+    """Map each of the vault's keys that has a marker to whether it is retired. Can raise `StoreUnavailable`."""
     async with database.connection() as connection:
         rows = await connection.fetch(statements.text("list_key_marks"))
     found = {row["key_id"] or vault.key_of(row["sealed"]): row["is_retired"] for row in rows}
@@ -92,26 +91,28 @@ async def marked(database: Database, vault: Vault) -> dict[bytes, bool]:
 
 
 async def put_away(connection: Connection, vault: Vault, secret_id: UUID, secret: Secret) -> None:
-    """Store a secret, in the transaction of what uses it, under the vault's newest key that is not retired.
+    """Encrypt a secret with the newest key that is not retired, and store it in the caller's transaction.
 
-    Raises `KeysRetired` if all of them are.
+    Raise `KeysRetired` if all keys are retired.
     """
     held = await connection.fetch(statements.text("hold_key_marks"), list(vault.key_ids))
     retired = {row["key_id"] for row in held if row["is_retired"]}
     key_id = next((each for each in vault.key_ids if each not in retired), None)
     if key_id is None:
-        raise KeysRetired("the keys of this process are retired: restart it with the newest of RELAY_SECRET_KEYS")
+        raise KeysRetired(
+            "this process's encryption keys are retired: restart it with the newest key in RELAY_SECRET_KEYS"
+        )
     await connection.execute(statements.text("insert_secret"), secret_id, vault.seal(secret, key_id), key_id)
 
 
 async def is_sealed(database: Database) -> bool:
-    """Whether anything in the database was sealed under a key, whatever its shape. Raises `StoreUnavailable`."""
+    """Return whether the database holds encrypted data, at any schema version. Can raise `StoreUnavailable`."""
     async with database.connection() as connection:
         for question in ("has_secrets", "has_key_marks"):
             try:
                 if await connection.fetchval(statements.text(question)):
                     return True
-            except asyncpg.UndefinedTableError:  # a database of before that migration, or of before them all
+            except asyncpg.UndefinedTableError:  # The migration that creates this table has not run yet.
                 continue
     return False
 
@@ -121,9 +122,9 @@ def _in_force(rows: list[asyncpg.Record]) -> list[Mark]:
 
 
 def _other_keys(locked: int, marks: int) -> OtherKeys:
-    lacking = "none of the keys in RELAY_SECRET_KEYS is one" if locked == marks else "RELAY_SECRET_KEYS lacks one"
+    lacking = "RELAY_SECRET_KEYS contains none of the keys" if locked == marks else "RELAY_SECRET_KEYS is missing a key"
     return OtherKeys(
-        f"{lacking} that this database's secrets were sealed with:"
-        " give every gateway and dispatcher the same RELAY_SECRET_KEYS, old keys included; if a key is lost for good,"
-        " `relay keys reencrypt --give-up` has Relay start without it"
+        f"{lacking} that this database's secrets were encrypted with. Give every gateway and dispatcher the "
+        "same RELAY_SECRET_KEYS, including old keys. If a key is permanently lost, run `relay keys reencrypt "
+        "--give-up` to start without it."
     )

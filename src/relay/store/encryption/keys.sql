@@ -1,9 +1,9 @@
--- The keys that seal secrets: what tells one installation's from another's, and under which of them each secret is.
+-- Encryption key markers, and the key that each stored secret is encrypted with.
 
 -- name: lock_key_marks
 -- parameters:
 -- index:
--- Of two processes that start with different keys at once, one is the first.
+-- Serialize processes that start at the same time with different keys.
 lock table key_marks in share row exclusive mode;
 
 -- name: list_key_marks
@@ -29,7 +29,7 @@ insert into key_marks (sealed, key_id) values ($1, $2);
 -- name: name_key_mark
 -- parameters: sealed, key id
 -- index:
--- A mark of before fingerprints gets its key's.
+-- Add the fingerprint to a marker that predates fingerprints.
 update key_marks set key_id = $2 where sealed = $1;
 
 -- name: retire_key_mark
@@ -40,14 +40,14 @@ update key_marks set retired_at = now() where sealed = $1;
 -- name: hold_key_marks
 -- parameters: key ids
 -- index:
--- Until the end of the transaction none of these keys is retired. One order for all who hold several.
+-- Block the retirement of these keys until the transaction ends. The fixed order prevents deadlocks.
 select m.key_id, m.retired_at is not null as is_retired
 from key_marks m where m.key_id = any ($1::bytea[]) order by m.sealed for share;
 
 -- name: hold_all_key_marks
 -- parameters:
 -- index:
--- What is being sealed is waited for, and what comes meanwhile waits.
+-- Wait for transactions that are storing secrets, and block new ones.
 select m.sealed, m.key_id from key_marks m where m.retired_at is null order by m.sealed for update;
 
 -- name: count_sealed
@@ -58,13 +58,13 @@ select s.key_id, count(*) as secrets from secrets s group by s.key_id;
 -- name: count_sealed_otherwise
 -- parameters: key id, but not these ids
 -- index:
--- How many secrets are not under that key.
+-- Count the secrets that are not encrypted with the given key.
 select count(*) from secrets s where s.key_id is distinct from $1::bytea and s.id <> all ($2::uuid[]);
 
 -- name: sealed_otherwise
 -- parameters: key id, after id, limit
 -- index: secrets_pkey
--- In the order of their ids.
+-- List the secrets that are not encrypted with the given key.
 select s.id, s.ciphertext, s.key_id from secrets s
 where s.id > $2 and s.key_id is distinct from $1::bytea order by s.id limit $3;
 
@@ -76,7 +76,7 @@ select s.id, s.ciphertext from secrets s where s.id > $1 and s.key_id is null or
 -- name: seal_anew
 -- parameters: key id, ids, ciphertexts of before, ciphertexts of now
 -- index: secrets_pkey
--- Only what is still as it was read: whoever was quicker has sealed it as well.
+-- Replace only ciphertexts that are unchanged since they were read. A concurrent writer has re-encrypted the others.
 with given as materialized (
     select * from unnest($2::uuid[], $3::bytea[], $4::bytea[]) as g(id, old, new)
 ), held as materialized (
@@ -90,8 +90,8 @@ returning s.id;
 -- name: users_of_secrets
 -- parameters: ids
 -- index:
--- What is in force by them: the endpoints and sources that sign with them, a previous secret during its overlap
--- included, unless its key was given up: nothing helps it any more, and the one in force signs alone.
+-- Return the endpoints and sources that sign with these secrets. A previous secret counts during its overlap, unless
+-- its key was retired as lost. It cannot be recovered then, and the current secret signs alone.
 with given_up as materialized (
     select s.id from secrets s join key_marks m on m.key_id = s.key_id
     where s.id = any ($1::uuid[]) and m.retired_at is not null
@@ -114,12 +114,12 @@ order by kind, tenant, name, is_previous;
 -- name: sealed_under_others
 -- parameters: key ids
 -- index:
--- The secrets that are under none of these keys, or of before it was kept which one each is under.
+-- Return the secrets whose key is unknown or is not one of the given keys.
 select s.id from secrets s where s.key_id is null or s.key_id <> all ($1::bytea[]);
 
 -- name: sessions_called
 -- parameters: name pattern
 -- index:
--- How many other sessions of this database call themselves so.
+-- Count the other sessions in this database whose application_name matches the pattern.
 select count(*) from pg_stat_activity a
 where a.datname = current_database() and a.pid <> pg_backend_pid() and a.application_name like $1;

@@ -1,8 +1,7 @@
-"""Bringing every stored secret under the newest key, while everything runs.
+"""Re-encrypt stored secrets with the newest key while Relay is running (`relay keys reencrypt`).
 
-Owns the steps of `relay keys reencrypt`: which secrets are under another key, a batch of them sealed anew, the keys
-retired that nobody needs any more. Invariants: a secret is replaced only if it is still as it was read, and only while
-the key that it is now under is not retired; and a key is retired only in a moment in which nothing is under it.
+A secret is replaced only if it has not changed since it was read and the new key is not retired. A key is retired only
+when no secret is encrypted with it.
 """
 
 from __future__ import annotations
@@ -20,12 +19,12 @@ from relay.store.encryption.vault import Vault
 
 FIRST = UUID(int=0)
 
-_RETIRED = "the newest key is retired: put the one that retired it first in RELAY_SECRET_KEYS"
+_RETIRED = "the newest key is retired: put the key that replaced it first in RELAY_SECRET_KEYS"
 
 
 @dataclass(frozen=True, slots=True)
 class Batch:
-    """What became of some secrets. `last` is the id to go on after, None if there were none any more."""
+    """The result of one batch. `last` is the id to continue after, or None if no secrets were left."""
 
     last: UUID | None
     looked_at: int
@@ -35,7 +34,7 @@ class Batch:
 
 @dataclass(frozen=True, slots=True)
 class User:
-    """Who signs with a secret: an endpoint or a source. `is_previous`: it is the one before, still in its overlap."""
+    """An endpoint or source that signs with a secret. `is_previous` marks a rotated secret in its overlap period."""
 
     kind: str
     id: UUID
@@ -46,8 +45,7 @@ class User:
 
 @dataclass(frozen=True, slots=True)
 class Sealed:
-    """How many stored secrets are under the newest key, under an older one of ours, under none of ours, and under one
-    that was not asked for."""
+    """Counts of stored secrets by key: the newest, an older one, a missing one, or one that was not identified."""
 
     newest: int
     older: int
@@ -57,9 +55,9 @@ class Sealed:
 
 @dataclass(frozen=True, slots=True)
 class StoredKey:
-    """A key of the vault: where it stands, from 1, the fingerprint that names it, and what it has done here.
+    """A vault key with its position (starting at 1) and its state in this database.
 
-    `has_sealed`: it was the newest of some process at some time. `is_retired`: it was, and nothing needs it any more.
+    `was_used` means that it has been some process's newest key. `is_retired` means that it is no longer needed.
     """
 
     position: int
@@ -69,15 +67,14 @@ class StoredKey:
 
 
 class Reencryption:
-    """The secrets of one database under the keys of one vault. All raise `StoreUnavailable`."""
+    """The steps of re-encryption. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, database: Database, vault: Vault) -> None:
         self._database = database
         self._vault = vault
 
     async def sealed(self, *, ask: bool = True, window: int = 1_000) -> Sealed:
-        """Under which keys the secrets are. Those of before that was kept are opened, if we `ask`, so many at
-        a time."""
+        """Count secrets by key. With `identify_keys`, decrypt those without a fingerprint, `window` at a time."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("count_sealed"))
         counts = Counter[bytes | None]({row["key_id"]: row["secrets"] for row in rows})
@@ -90,7 +87,7 @@ class Reencryption:
         return Sealed(newest, older, counts.total(), unnamed)
 
     async def _unnamed(self, window: int) -> list[bytes | None]:
-        """The keys of the secrets that are of before fingerprints were kept."""
+        """Return the key of each secret that has no stored fingerprint."""
         found: list[bytes | None] = []
         last = FIRST
         while True:
@@ -102,14 +99,14 @@ class Reencryption:
             last = rows[-1]["id"]
 
     async def remaining(self, unreadable: Collection[UUID] = ()) -> int:
-        """How many are not under the newest key, those left out."""
+        """Count the secrets that are not encrypted with the newest key, excluding `unreadable`."""
         async with self._database.connection() as connection:
             return await self._remaining(connection, unreadable)
 
     async def reseal(self, after: UUID, limit: int) -> Batch:
-        """Bring so many of the secrets behind that id under the newest key. Atomic.
+        """Atomically re-encrypt up to `limit` secrets after the given id.
 
-        One that somebody else replaced meanwhile is left to the next walk. Raises `KeysRetired`.
+        A secret that changed concurrently is left for the next pass. Can raise `KeysRetired`.
         """
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("sealed_otherwise"), self._vault.newest, after, limit)
@@ -118,7 +115,7 @@ class Reencryption:
             key_id = self._vault.key_of(row["ciphertext"])
             if key_id is None:
                 unreadable.append(row["id"])
-            elif key_id == self._vault.newest:  # of before fingerprints were kept
+            elif key_id == self._vault.newest:  # Only the fingerprint is missing.
                 anew.append((row["id"], row["ciphertext"], row["ciphertext"]))
             else:
                 anew.append((row["id"], row["ciphertext"], self._vault.seal(self._vault.open(row["ciphertext"]))))
@@ -138,10 +135,10 @@ class Reencryption:
         return sum(before is not now for secret_id, before, now in anew if secret_id in written)
 
     async def retire(self, unreadable: Collection[UUID], lost: Collection[Mark]) -> bool:
-        """Retire every key but the newest: those that the vault has, and the lost ones that are named.
+        """Atomically retire the vault's older keys and the `lost` keys.
 
-        False, and nothing is changed, if something is under one of them again, but for what cannot be read. Atomic.
-        Raises `KeysRetired` if the newest is retired itself: with it every key would be.
+        Return False and change nothing if a readable secret still uses an older key. Raise `KeysRetired` if the newest
+        key is itself retired, because no active key would remain.
         """
         async with self._database.transaction() as connection:
             await connection.execute(statements.text("lock_key_marks"))
@@ -158,7 +155,7 @@ class Reencryption:
         return True
 
     async def keys(self) -> tuple[StoredKey, ...]:
-        """The vault's keys in their order."""
+        """Return the vault's keys in order."""
         marks = await marked(self._database, self._vault)
         return tuple(
             StoredKey(position, key_id.hex(), key_id in marks, marks.get(key_id, False))
@@ -166,19 +163,19 @@ class Reencryption:
         )
 
     async def has_users_without_key(self) -> bool:
-        """Whether somebody signs with a secret that none of the vault's keys is known to open."""
+        """Return whether any endpoint or source uses a secret that is not known to be encrypted with a vault key."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("sealed_under_others"), list(self._vault.key_ids))
         return bool(rows) and bool(await self.users([row["id"] for row in rows]))
 
     async def users(self, secret_ids: Collection[UUID]) -> tuple[User, ...]:
-        """Who needs these secrets. One that nobody needs was rotated away or belonged to what is removed."""
+        """Return the endpoints and sources that still need these secrets."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("users_of_secrets"), list(secret_ids))
         return tuple(User(*row) for row in rows)
 
     async def sessions(self, names: Sequence[str]) -> int:
-        """How many sessions of programs with these names there are."""
+        """Count the sessions whose `application_name` starts with one of `names`."""
         async with self._database.connection() as connection:
             counts = [await connection.fetchval(statements.text("sessions_called"), f"{name}%") for name in names]
         return sum(counts)

@@ -1,8 +1,7 @@
-"""Secrets at rest.
+"""Encrypt secrets at rest with Fernet (AES-128-CBC and HMAC-SHA256).
 
-Owns encryption with Fernet (AES-128-CBC and HMAC-SHA256) under one or more keys, the newest first: it encrypts, all
-decrypt. A key is named by its fingerprint, which tells nothing of it. Invariant: what this module hands out as text is
-a `Secret`.
+The first key is the newest and encrypts. Any key can decrypt. Keys are identified by fingerprints that reveal nothing
+about them. Plaintext is always returned as a `Secret`.
 """
 
 from __future__ import annotations
@@ -17,20 +16,20 @@ from relay.domain.auth.secret import Secret
 
 
 class VaultLocked(Exception):
-    """None of the configured keys opens this secret: a key is missing from RELAY_SECRET_KEYS."""
+    """No key in RELAY_SECRET_KEYS can decrypt this secret."""
 
 
 class InvalidKey(ValueError):
-    """A key in RELAY_SECRET_KEYS is not a Fernet key; `relay secret-key` prints a good one."""
+    """A key in RELAY_SECRET_KEYS is not a valid Fernet key."""
 
 
 def new_key() -> Secret:
-    """A fresh key for RELAY_SECRET_KEYS."""
+    """Generate a key for RELAY_SECRET_KEYS."""
     return Secret(Fernet.generate_key().decode())
 
 
 class Vault:
-    """Encrypts and decrypts under the configured keys."""
+    """A set of keys that encrypts and decrypts secrets."""
 
     def __init__(self, keys: Sequence[Secret]) -> None:
         try:
@@ -38,34 +37,34 @@ class Vault:
             self._fernet = MultiFernet(list(self._by_id.values()))
         except ValueError as fault:
             raise InvalidKey(
-                "a secret key must be 32 bytes in url-safe base64; `relay secret-key` prints one"
+                "a secret key must be 32 bytes in URL-safe base64; generate one with `relay secret-key`"
             ) from fault
 
     @property
     def key_ids(self) -> tuple[bytes, ...]:
-        """The fingerprints of the keys, the newest first."""
+        """The fingerprints of the keys, newest first."""
         return tuple(self._by_id)
 
     @property
     def newest(self) -> bytes:
-        """The fingerprint of the key under which this vault seals."""
+        """The fingerprint of the key used for encryption."""
         return next(iter(self._by_id))
 
     def seal(self, secret: Secret, key_id: bytes | None = None) -> bytes:
-        """Encrypt, under the newest key unless another one of this vault is named."""
+        """Encrypt with the given key, or with the newest key by default."""
         return self._by_id[key_id or self.newest].encrypt(secret.expose().encode())
 
     def open(self, ciphertext: bytes) -> Secret:
-        """Decrypt with whichever key fits. Raises `VaultLocked` if none does."""
+        """Decrypt with any matching key. Raise `DecryptionFailed` if none matches."""
         try:
             return Secret(self._fernet.decrypt(ciphertext).decode())
         except InvalidToken as fault:
             raise VaultLocked(
-                "no key in RELAY_SECRET_KEYS opens a stored secret; add the key it was made with"
+                "no key in RELAY_SECRET_KEYS can decrypt a stored secret; add the key that encrypted it"
             ) from fault
 
     def key_of(self, ciphertext: bytes) -> bytes | None:
-        """The fingerprint of the key that opens it; None if none does."""
+        """Return the fingerprint of the key that decrypts the ciphertext, or None."""
         for key_id, fernet in self._by_id.items():
             try:
                 fernet.decrypt(ciphertext)
@@ -76,5 +75,5 @@ class Vault:
 
 
 def _fingerprint(key: Secret) -> bytes:
-    """16 bytes that name a key. It has 32 random ones, so nobody finds it by trying. Raises `ValueError`."""
+    """Return a 16-byte fingerprint. The key's 32 random bytes rule out brute force. Can raise `ValueError`."""
     return sha256(b"relay key\n" + urlsafe_b64decode(key.expose().encode())).digest()[:16]

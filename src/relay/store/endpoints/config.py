@@ -1,8 +1,8 @@
-"""Endpoints in the database: their configuration and their secrets.
+"""Store endpoint configuration and secrets.
 
-Owns every write to endpoints but what comes with the dispatcher's records: holds, breakers, endpoints that are gone.
-Invariant: a change that routing depends on bumps the rules version in its own transaction, so no append can be routed
-by rules older than a change that was answered.
+A change that affects routing increments the rules version in the same transaction. Once the change is confirmed, no
+event can be appended with older rules. Holds, circuit breakers and automatic disabling are written by the delivery
+queue instead.
 """
 
 from __future__ import annotations
@@ -39,14 +39,14 @@ from relay.store.journal import routing_rules
 from relay.store.journal.routing_rules import Snapshot
 
 ConfigChange = Callable[[EndpointConfig], EndpointConfig]
-"""Makes the new configuration from the newest one."""
+"""A function that derives the new configuration from the current one."""
 
 NEWEST = UUID(int=(1 << 128) - 1)
-"""The position before the newest row of a list."""
+"""The cursor for the first page."""
 
 
 class Endpoints:
-    """The endpoints of one database."""
+    """Storage for endpoints."""
 
     def __init__(self, database: Database, vault: Vault, author: Author | None = None) -> None:
         self._database = database
@@ -54,13 +54,13 @@ class Endpoints:
         self._author = author
 
     def by(self, author: Author) -> Endpoints:
-        """The same ones, whose changes are entered into the audit as that author's."""
+        """Return a copy that attributes its changes to `author` in the audit log."""
         return Endpoints(self._database, self._vault, author)
 
     async def create(
         self, tenant: str, endpoint_id: UUID, config: EndpointConfig, *, secret_id: UUID, secret: Secret
     ) -> Endpoint:
-        """Store a new endpoint and its secret. Raises `NameTaken` and `NoSuchTenant`."""
+        """Store a new endpoint and its secret. Raise `NameTaken` or `NoSuchTenant` on failure."""
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
             await put_away(connection, self._vault, secret_id, secret)
@@ -81,7 +81,7 @@ class Endpoints:
         return _endpoint(row)
 
     async def get(self, tenant: str, endpoint_id: UUID) -> Endpoint | None:
-        """One endpoint of the tenant, None if there is none of that id."""
+        """Return the tenant's endpoint, or None if it does not exist."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("get_endpoint"), tenant, endpoint_id)
         return _endpoint(row) if row else None
@@ -89,7 +89,7 @@ class Endpoints:
     async def list(
         self, tenant: str, *, state: EndpointState | None = None, before: UUID = NEWEST, limit: int
     ) -> list[Endpoint]:
-        """The tenant's endpoints, newest first, those older than `before`, of one state or of each."""
+        """List the tenant's endpoints older than `before`, newest first."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("list_endpoints"), tenant, before, limit, state)
         return [_endpoint(row) for row in rows]
@@ -97,10 +97,10 @@ class Endpoints:
     async def update(
         self, tenant: str, endpoint_id: UUID, change: ConfigChange, *, revisions: Collection[int] | None = None
     ) -> Endpoint | None:
-        """Apply a change to the newest configuration under its row lock; None if there is no such endpoint.
+        """Apply `change` to the current configuration under a row lock. Return None if the endpoint does not exist.
 
-        Raises `EndpointChanged` where `revisions` are named and it has none of them, `NameTaken`, and whatever `change`
-        raises for a configuration that it refuses.
+        Raise `EndpointChanged` if `revisions` is given and does not contain the current revision. Can also raise
+        `NameTaken` or any error from `change`.
         """
         async with self._database.transaction() as connection:
             await connection.execute(statements.text("lock_lane"), tenant, endpoint_id)
@@ -122,7 +122,7 @@ class Endpoints:
         return _endpoint(row)
 
     async def remove(self, tenant: str, endpoint_id: UUID) -> bool:
-        """Remove an endpoint; what it is still owed is dead-lettered by `Queue.bury_removed`. False if not there."""
+        """Remove an endpoint and return whether it existed. `Queue.bury_removed` dead-letters its backlog later."""
         async with self._database.transaction() as connection:
             removed = await connection.fetchrow(statements.text("remove_endpoint"), tenant, endpoint_id)
             if removed is not None:
@@ -133,8 +133,10 @@ class Endpoints:
     async def set_state(
         self, tenant: str, endpoint_id: UUID, state: EndpointState, reason: str | None = None
     ) -> Endpoint | None:
-        """Pause, resume or disable; None if there is no such endpoint. One that is disabled stays so when paused; one
-        that is resumed is tried at once, whatever its breaker or a 429 had planned.
+        """Pause, resume or disable an endpoint. Return None if it does not exist.
+
+        Pausing a disabled endpoint has no effect. A resumed endpoint is tried immediately, regardless of its circuit
+        breaker or an earlier 429.
         """
         async with self._database.transaction() as connection:
             if state is EndpointState.ACTIVE:
@@ -143,7 +145,7 @@ class Endpoints:
             if row is None:
                 return None
             if state is EndpointState.PAUSED and row["status"] != EndpointState.ACTIVE:
-                # it is held already, and what closed its lane first stays the reason: nothing is changed
+                # The endpoint is already paused or disabled, so keep the original reason.
                 return _endpoint(row)
             row = await connection.fetchrow(statements.text("set_endpoint_status"), tenant, endpoint_id, state, reason)
             assert row is not None, "the row is locked"
@@ -161,9 +163,10 @@ class Endpoints:
         overlap_seconds: float,
         revisions: Collection[int] | None = None,
     ) -> Endpoint | None:
-        """Put a new secret in force; the one before signs beside it for the overlap. None if not there.
+        """Activate a new secret. Return None if the endpoint does not exist.
 
-        Raises `EndpointChanged` where `revisions` are named and, under its row lock, it has none of them.
+        The previous secret also signs for `overlap_seconds`. Raise `EndpointChanged` if `revisions` is given and does
+        not contain the current revision.
         """
         async with self._database.transaction() as connection:
             locked = await connection.fetchrow(statements.text("lock_endpoint"), tenant, endpoint_id)
@@ -180,7 +183,7 @@ class Endpoints:
         return _endpoint(row)
 
     async def snapshot(self, known: Snapshot | None = None) -> Snapshot:
-        """What to route from now: all endpoints' rules and the versions they are good for. See `rules.snapshot`."""
+        """Return the current routing rules and their versions. See `routing_rules.snapshot`."""
         return await routing_rules.snapshot(self._database, known)
 
     async def _enter(
@@ -199,7 +202,7 @@ class Endpoints:
 
 
 class Destinations:
-    """What the dispatcher knows of endpoints: read by id, with secrets opened once each."""
+    """The dispatcher's endpoint loader, with a cache of decrypted secrets."""
 
     def __init__(
         self,
@@ -216,13 +219,13 @@ class Destinations:
         self._opened: dict[UUID, Secret] = {}
 
     async def read(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, Destination | VaultLocked]:
-        """These endpoints as they are now, removed ones included; `VaultLocked` for one whose secret has no key."""
+        """Load endpoints, including removed ones. The value is `VaultLocked` if a secret cannot be decrypted."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
         return {row["id"]: self._readable(row) for row in rows}
 
     async def beyond_timeout(self) -> list[str]:
-        """Endpoints, the first few, that were given more time than a send may take by now; they get that much."""
+        """Return the names of up to ten endpoints whose timeout exceeds the maximum and is therefore capped."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("longest_timeouts"), self._most_timeout_seconds)
         return [row[0] for row in rows]
@@ -256,7 +259,7 @@ class Destinations:
         )
 
     def _open_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:
-        """One whose key is lost holds up nothing once it is rotated: the one in force signs alone."""
+        """Decrypt a previous secret, or return None if its key is lost. The current secret then signs alone."""
         try:
             return self._open(secret_id, ciphertext)
         except VaultLocked:
@@ -280,8 +283,8 @@ async def _unique(connection: Connection, statement: str, *arguments: object) ->
     try:
         row = await connection.fetchrow(statements.text(statement), *arguments)
     except asyncpg.UniqueViolationError as fault:
-        raise NameTaken("another endpoint of this tenant has that name") from fault
-    assert row is not None, "the row was locked or made in this transaction"
+        raise NameTaken("an endpoint with this name already exists") from fault
+    assert row is not None, "the row was locked or created in this transaction"
     return row
 
 

@@ -1,4 +1,4 @@
--- Endpoints: their configuration and secrets. Every statement that serves a user names the tenant.
+-- Endpoint configuration and secrets. Every statement that serves a user filters by tenant.
 
 -- name: insert_endpoint
 -- parameters: id, tenant, name, url, transport, event_types, rate_per_second, burst, max_in_flight, timeout_seconds,
@@ -23,7 +23,7 @@ insert into secrets (id, ciphertext, key_id) values ($1, $2, $3);
 -- name: bump_rules
 -- parameters: endpoint id
 -- index: versions_pkey, rule_changes_pkey
--- Every gateway's snapshot is stale from the commit of this transaction on. The newest ten thousand changes are kept.
+-- Invalidate every gateway's routing snapshot at commit. The last 10,000 changes are kept.
 with bumped as (
     update versions set rules = rules + 1 returning rules
 ), forgotten as (
@@ -46,7 +46,7 @@ where e.tenant = $1 and e.id = $2 and e.removed_at is null for no key update;
 -- name: list_endpoints
 -- parameters: tenant, before id, limit, state
 -- index: endpoints_page
--- Newest first, of every state where none is named.
+-- A null state matches all states.
 select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
 where e.tenant = $1 and e.id < $2 and e.removed_at is null and ($4::text is null or e.status::text = $4)
 order by e.id desc limit $3;
@@ -65,7 +65,7 @@ returning e.*, e.lane_closed_by, e.lane_opens_at;
 -- name: lock_lane
 -- parameters: tenant, id
 -- index: endpoint_state_pkey
--- Before its endpoint is locked, like whoever closes it.
+-- Lock the state row before the endpoint row, in the same order as record_outcomes.
 select from endpoint_state s
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1)
 for no key update;
@@ -73,8 +73,8 @@ for no key update;
 -- name: open_lane
 -- parameters: tenant, id
 -- index: endpoint_state_pkey
--- A person opens the lane: nothing holds it from now on, a breaker lets the next delivery probe (unless one does), and
--- what waited was not late before.
+-- Unblock a resumed endpoint: end any hold and let an open circuit breaker probe immediately. Setting the times to now
+-- also keeps the backlog from counting as late.
 update endpoint_state s
 set held_until = now(), cooldown_until = case when s.breaker = 'open' then now() else s.cooldown_until end
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
@@ -82,7 +82,8 @@ where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and
 -- name: renew_lane
 -- parameters: tenant, id
 -- index: endpoint_state_pkey
--- The lane leads to another place, of which nothing is known yet. What is under way to the old one has no say.
+-- Reset the endpoint's state after a URL change. Results of requests in flight to the old URL do not affect the circuit
+-- breaker.
 update endpoint_state s
 set held_until = now(), breaker = 'closed', failures = 0, trips = 0, opened_at = now(), cooldown_until = now(),
     probe_token = null, probe_until = null, answered_at = null
@@ -91,7 +92,6 @@ where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and
 -- name: longest_timeouts
 -- parameters: seconds
 -- index:
--- Endpoints that want more time than that, the first few.
 select e.name from endpoints e where e.timeout_seconds > $1 and e.removed_at is null order by e.name limit 10;
 
 -- name: set_endpoint_status
@@ -105,7 +105,7 @@ returning e.*, e.lane_closed_by, e.lane_opens_at;
 -- name: rotate_secret
 -- parameters: tenant, id, new secret id, overlap seconds, credential
 -- index: endpoints_page
--- The secret in force becomes the previous one; one that was previous already is dropped.
+-- The active secret becomes the previous one. Any earlier previous secret is dropped.
 update endpoints e
 set secret_id = $3, previous_secret_id = e.secret_id, credential = $5,
     previous_secret_expires_at = now() + $4 * interval '1 second', revision = e.revision + 1, updated_at = now()
@@ -123,8 +123,8 @@ returning e.id, e.tenant, e.name;
 -- name: destinations
 -- parameters: ids uuid[]
 -- index: endpoints_pkey
--- For the dispatcher, which sends for all tenants. A previous secret whose overlap is over is left out: the key that
--- it was encrypted under may be gone by then.
+-- Load endpoints of any tenant for the dispatcher. An expired previous secret is omitted, because its encryption key
+-- may no longer exist.
 select e.id, e.tenant, e.revision, e.name, e.url, e.transport::text as transport, e.signature::text as signature,
        e.ack::text as ack, e.headers, e.retry, e.timeout_seconds, e.secret_id, s.ciphertext,
        p.id as previous_secret_id, p.ciphertext as previous_ciphertext
@@ -136,15 +136,15 @@ where e.id = any ($1::uuid[]);
 -- name: list_rules
 -- parameters: after id, limit
 -- index: endpoints_pkey
--- For a gateway, which routes the events of all tenants. Removed endpoints want nothing: null.
+-- List the routing rules of all tenants for a gateway. Removed endpoints have null patterns.
 select e.id, e.tenant, e.name, case when e.removed_at is null then e.event_types end as patterns from endpoints e
 where e.id > $1 order by e.id limit $2;
 
 -- name: changed_rules
 -- parameters: known rules version, its mark, known credentials version
 -- index: versions_pkey, rule_changes_pkey, endpoints_pkey
--- The versions of this moment, and what changed since the known ones: the rules that are other ones by now, null where
--- not every change since is on record (`follows` is false then); the tenants, null while the credentials are the same.
+-- Return the current versions and the changes since the given ones. If the change log is incomplete, `follows` is false
+-- and `changes` is null. `tenants` is null if the credentials version is unchanged.
 with now_is as materialized (
     select v.rules, v.credentials, v.schemas,
            (select c.mark from rule_changes c where c.version = v.rules) as mark,

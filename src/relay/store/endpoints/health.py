@@ -1,7 +1,6 @@
-"""How endpoints do: their gates, what waits for them, and their last attempts.
+"""Read an endpoint's limits, backlog and recent attempts.
 
-Owns the bounds within which that is looked for. What the attempts say is counted by `domain.endpoint_health`.
-Invariant: an answer costs the same however much an endpoint is owed and however much it was sent.
+The cost of a read is bounded regardless of the size of the backlog or the history.
 """
 
 from __future__ import annotations
@@ -21,22 +20,23 @@ from relay.store.db import statements
 from relay.store.db.database import Database
 
 MOST_COUNTED = 1_000
-"""Where the counting of what waits ends."""
+"""Backlog counts stop at this number."""
 
 WITHIN_SECONDS = 86_400.0
-"""How far back attempts are looked for."""
+"""How far back to search for attempts."""
 
 MOST_IN_DETAIL = 250
 MOST_IN_LIST = 20
-"""How many of the last attempts are surely among those that are found, for one endpoint and for each of a list: so many
-deliveries are looked at of those that arrived, that are under way, and that failed or were sent again."""
+"""Number of deliveries sampled in each category (delivered, in flight, and failed or re-driven), for the detail view
+and for lists. The result includes at least this many of the latest attempts.
+"""
 
 _MOST_ATTEMPTS = 1_000
 
 
 @dataclass(frozen=True, slots=True)
 class LaneHealth:
-    """What the gates of an endpoint's lane say at an instant, and how much waits, counted up to `MOST_COUNTED`."""
+    """The state of an endpoint's rate limit, circuit breaker and hold, with counts capped at `MAX_COUNTED`."""
 
     endpoint_id: UUID
     at: datetime
@@ -58,25 +58,25 @@ class LaneHealth:
 
 @dataclass(frozen=True, slots=True)
 class EndpointHealth:
-    """An endpoint's lane and its attempts within the last `WITHIN_SECONDS` that were found, the last first."""
+    """An endpoint's queue state and a sample of its attempts in the last `LOOKBACK_SECONDS`, newest first."""
 
     lane: LaneHealth
     attempts: tuple[RecentAttempt, ...]
 
 
 class EndpointsHealth:
-    """How the endpoints of one database do."""
+    """Read access to endpoint health."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     async def of(self, tenant: str, endpoint: UUID) -> EndpointHealth | None:
-        """One endpoint of the tenant in detail, None if it is not there."""
+        """Return the detailed health of the tenant's endpoint, or None if it does not exist."""
         found = await self._read(tenant, [endpoint], MOST_IN_DETAIL, _MOST_ATTEMPTS, with_deferrals=True)
         return found[0] if found else None
 
     async def of_each(self, tenant: str, endpoints: Sequence[UUID]) -> list[EndpointHealth]:
-        """Those of the endpoints that are the tenant's, in their order, without what waited at a gate."""
+        """Return the health of the tenant's endpoints in the given order, without deferrals."""
         return await self._read(tenant, endpoints, MOST_IN_LIST, MOST_IN_LIST, with_deferrals=False)
 
     async def _read(

@@ -1,5 +1,4 @@
--- How endpoints do: what their gates say and what waits, and what came of the last attempts. Bounded, however much there
--- is: counts end at a most, and attempts are looked for at so many deliveries.
+-- Endpoint limits, backlogs and recent attempts. Counts and samples are capped, so the cost is bounded.
 
 -- name: lanes_of
 -- parameters: tenant, endpoints uuid[], most counted
@@ -29,9 +28,9 @@ cross join lateral (select * from endpoint_state s0 where s0.endpoint_id = e.id 
 -- parameters: tenant, endpoints uuid[], deliveries of each kind, attempts of each endpoint, within seconds,
 --             with deferrals boolean
 -- index: endpoints_pkey or endpoints_page, deliveries_of_endpoint, deliveries_troubled, delivery_attempts_pkey
--- The last first. First attempts are made in the order of ids, so those that went well or are under way are found at the
--- newest deliveries; all others by when they were claimed, however old their event is and whatever waits untried.
--- An hour from now bounds it above: the days to come have partitions already, and each would be looked into.
+-- Return attempts, newest first. First attempts happen in id order, so delivered and in-flight ones are found through
+-- the newest deliveries. All others are found by claim time, regardless of the event's age or the backlog. The upper
+-- bound of one hour from now excludes the partitions of future days.
 select e.id as endpoint_id, a.*
 from unnest($2::uuid[]) as w (id)
 cross join lateral (
@@ -44,7 +43,7 @@ cross join lateral (
         select n.id, n.receipt_id
         from unnest(array['delivered', 'in_flight']::delivery_status[]) as s (status)
         cross join lateral (
-            -- the limit ends this scan: a second comparison of rows would let it go on through all that is pending
+            -- The limit ends this scan. A second row comparison would let it continue through all pending rows.
             select d0.id, d0.receipt_id, d0.endpoint_id, d0.status from deliveries d0
             where (d0.endpoint_id, d0.status, d0.id)
                       <= (e.id, s.status, 'ffffffff-ffff-ffff-ffff-ffffffffffff'::uuid)

@@ -1,6 +1,6 @@
-"""Lists of receipts and of deliveries, newest first.
+"""List receipts and deliveries, newest first.
 
-Owns which index a list of receipts is read by. Invariant: a page is of one moment.
+The filters determine which index is scanned. Each page comes from one snapshot.
 """
 
 from __future__ import annotations
@@ -26,19 +26,19 @@ from relay.store.history.receipts import (
 )
 
 NEWEST = UUID(int=(1 << 128) - 1)
-"""The place before the newest row of a list."""
+"""The cursor for the first page."""
 
 OLDEST = UUID(int=0)
 
 MOST_DELIVERIES = 100
-"""How many deliveries a receipt shows in a list."""
+"""Maximum number of deliveries shown for each receipt in a list."""
 
 _SHOWN = tuple(status for status in DeliveryStatus if status is not DeliveryStatus.VOID)
 
 
 @dataclass(frozen=True, slots=True)
 class _Walk:
-    """A statement and what it is told besides where to begin; `over_deliveries` marks one that walks deliveries."""
+    """A scan statement and its filter arguments. `over_deliveries` marks a scan of the deliveries table."""
 
     statement: str
     arguments: tuple[object, ...]
@@ -46,7 +46,7 @@ class _Walk:
 
 
 class History:
-    """The history of one database."""
+    """Paginated lists of receipts and deliveries."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
@@ -60,9 +60,9 @@ class History:
         limit: int,
         deliveries: int = MOST_DELIVERIES,
     ) -> Page[ReceiptView, UUID]:
-        """Receipts of the tenant, those before the place, each with so many of its first deliveries.
+        """List the tenant's receipts older than `before`, each with up to `deliveries` of its deliveries.
 
-        Raises `UnknownConsumer`.
+        Can raise `UnknownConsumer`.
         """
         first = ids.first_at(wanted.since) if wanted.since else OLDEST
         before = min(before, ids.first_at(wanted.until)) if wanted.until else before
@@ -76,7 +76,7 @@ class History:
     async def deliveries(
         self, tenant: str, endpoint: UUID, *, status: DeliveryStatus | None = None, before: UUID = NEWEST, limit: int
     ) -> Page[DeliveryView, UUID]:
-        """What was and is owed to an endpoint of the tenant, of one status or of each."""
+        """List the deliveries of the tenant's endpoint, optionally filtered by status."""
         statuses = [status] if status else list(_SHOWN)
         async with self._database.connection() as connection:
             rows = await connection.fetch(
@@ -90,7 +90,7 @@ _EVERYTHING = (None, None, None)
 
 
 def _choose(wanted: ReceiptFilter, endpoints: list[UUID] | None) -> _Walk:
-    """The walk along the index that leaves the least to be looked at in vain."""
+    """Choose the scan with the most selective index for the filters."""
     kind = types(wanted.type)
     if wanted.event_id is not None:
         own = _receipt_of(wanted.event_id)
@@ -107,7 +107,7 @@ def _choose(wanted: ReceiptFilter, endpoints: list[UUID] | None) -> _Walk:
 
 
 def _receipt_of(event_id: str) -> UUID | None:
-    """The receipt whose event has an id that Relay made from it, if this is one."""
+    """Return the receipt id that a Relay-generated event id was derived from, or None for other event ids."""
     try:
         return ids.parse(ids.EVENT, event_id)
     except ids.InvalidId:
@@ -120,12 +120,12 @@ def _stretch(connection: Connection, chosen: _Walk, tenant: str, first: UUID) ->
             return None, ()
         arguments = chosen.arguments
         if chosen.over_deliveries:
-            # the last that a receipt before this place can have
+            # Add the highest delivery id that a receipt before the cursor can have.
             arguments = (*arguments, ids.delivery_range(UUID(int=before.int - 1))[1])
         row = await connection.fetchrow(
             statements.text(chosen.statement), tenant, before, first, window, wanted, *arguments
         )
-        assert row is not None, "a walk answers one row"
+        assert row is not None, "a window scan returns one row"
         return row["floor"], row["found"]
 
     return read

@@ -1,7 +1,8 @@
--- What happened, newest first. A walk goes down one index from a place (`before`, excluded) to a bound (`from`, included)
--- for `window` rows and answers one row: `floor`, the place where the next walk goes on (null: nothing is left), and
--- `found`, the first `wanted` receipts of that stretch which have everything asked for. Where two indexes would
--- give the order, a comparison of whole rows and an order by the whole key leave the planner only the one that is meant.
+-- Lists of receipts and deliveries, newest first.
+--
+-- Each walk_* statement scans up to `window` index entries from `before` (exclusive) down to `from` (inclusive) and
+-- returns one row. `found` holds the first `wanted` matching receipts. `floor` is the cursor for the next scan, or null
+-- at the end. Row comparisons and ordering by the full key force the planner to use the intended index.
 
 -- name: walk_receipts
 -- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type prefix
@@ -33,7 +34,7 @@ select (select s.id from seen s order by s.id desc offset $4::bigint - 1 limit 1
 -- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type prefix, event_id,
 --             receipt of that event id, endpoints uuid[], every endpoint boolean
 -- index: receipts_event, receipts_pkey or receipts_page, deliveries_pkey or deliveries_of_endpoint
--- An event id that Relay made names its receipt, which is then no part of the index.
+-- Relay-generated event ids are not in the index, because they contain their receipt id.
 with named as materialized (
     select r.id, r.type, r.outcome is null as open, r.void_at from receipts r
     where r.tenant = $1 and r.event_id = $9::text and r.id < $2::uuid and r.id >= $3::uuid
@@ -64,8 +65,8 @@ select (select f.id from floor f) as floor,
 -- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type prefix, endpoints uuid[],
 --             last delivery id
 -- index: deliveries_of_endpoint, receipts_pkey
--- Walks deliveries. A delivery's id is that of its receipt but for the last eight digits, so a stretch that begins at a
--- receipt's first possible delivery leaves none of them out.
+-- Scan deliveries. A delivery id differs from its receipt id only in the last eight hex digits, so a window that is
+-- aligned to a receipt's first possible delivery id includes all of its deliveries.
 with lane as (
     select e.id as endpoint, s.status from unnest($9::uuid[]) as e (id)
     cross join unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
@@ -99,7 +100,7 @@ select (select f.id from floor f) as floor,
 -- name: walk_open_receipts
 -- parameters: tenant, before id, from id, window, wanted, type prefix, last delivery id
 -- index: deliveries_owed, receipts_unrouted_page or receipts_unrouted, receipts_pkey
--- Walks what is owed, from receipt to receipt however many deliveries each has, beside what matched no rule.
+-- Scan unfinished deliveries, skipping from one receipt to the next, and merge in unrouted events.
 with recursive step as (
     (select overlay(d.id::text placing '00000000' from 29)::uuid as id, 1 as steps from deliveries d
      where (d.tenant, d.id) <= ($1, $7::uuid) and (d.tenant, d.id) >= ($1, $3::uuid)
@@ -184,6 +185,6 @@ order by d.id desc;
 -- name: endpoints_named
 -- parameters: tenant, name, most
 -- index: endpoints_every_name
--- The one that is there and those that were removed last.
+-- Return the current endpoint with that name, then the most recently removed ones.
 select e.id from endpoints e where e.tenant = $1 and e.name = $2
 order by e.removed_at desc nulls first, e.id desc limit $3::bigint;

@@ -1,7 +1,6 @@
-"""Receipts, deliveries and attempts, read for their tenant.
+"""Read individual receipts, deliveries, attempts and payloads.
 
-Owns the views that the HTTP API shows. Nothing here writes. Invariant: every statement names the tenant, but for the
-attempts of a delivery that was found under it.
+Every query filters by tenant or takes ids that were already checked against the tenant.
 """
 
 from __future__ import annotations
@@ -24,9 +23,10 @@ from relay.store.db.database import Connection, Database
 
 @dataclass(frozen=True, slots=True)
 class DeliveryView:
-    """A delivery as users see it. `held_reason` and `held_until` tell why its lane is closed now, if it is.
+    """A delivery as users see it.
 
-    `was_received` says that in this generation a 2xx came which was no ack; `awaits_ack` that it is still waited for.
+    `held_reason` and `held_until` are set while its endpoint is blocked. `was_received` means that this generation got
+    a 2xx that did not count as an ack. `awaits_ack` means that the explicit ack is still expected.
     """
 
     id: UUID
@@ -53,7 +53,7 @@ class DeliveryView:
 
 @dataclass(frozen=True, slots=True)
 class PastGeneration:
-    """A generation of a delivery that ended by a re-drive, and what had become of the delivery until then."""
+    """A delivery's final state in a generation that a re-drive ended."""
 
     delivery_id: UUID
     redriven_at: datetime
@@ -63,11 +63,11 @@ class PastGeneration:
 
 @dataclass(frozen=True, slots=True)
 class ReceiptView:
-    """A receipt with its envelope (but the payload) and its deliveries; in lists, with the first of them.
+    """A receipt with its envelope and deliveries, but no payload. Lists include only the first deliveries.
 
-    `expected` counts all of them, `discarded` those dead letters that a person gave up. `unrouted_at` tells since when
-    an event that matched no rule waits for a person, `routed_at` when one was routed anew. `past` are the generations
-    before the present ones.
+    `expected` counts all deliveries, and `discarded` counts discarded dead letters. `unrouted_at` is when an event that
+    matched no rule entered the dead-letter queue, and `routed_at` is when it was routed again. `past` holds earlier
+    generations.
     """
 
     id: UUID
@@ -100,7 +100,7 @@ class ReceiptView:
 
 @dataclass(frozen=True, slots=True)
 class AttemptView:
-    """One attempt, or one deferral, of a delivery; times in milliseconds."""
+    """An attempt or a deferral of a delivery."""
 
     attempt: int
     generation: int
@@ -121,20 +121,20 @@ class AttemptView:
 
 @dataclass(frozen=True, slots=True)
 class Payload:
-    """The exact bytes of an event with the content type they came with."""
+    """An event's original bytes and content type."""
 
     content_type: str
     body: bytes
 
 
 class Receipts:
-    """The receipts of one database."""
+    """Read access to individual receipts and deliveries."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     async def get(self, tenant: str, receipt: UUID) -> ReceiptView | None:
-        """One receipt of the tenant with its deliveries, None if there is none of that id."""
+        """Return the tenant's receipt with its deliveries, or None if it does not exist."""
         first, last = ids.delivery_range(receipt)
         async with self._database.snapshot() as connection:
             row = await connection.fetchrow(statements.text("get_receipt"), tenant, receipt, ids.day_of(receipt))
@@ -145,26 +145,26 @@ class Receipts:
         return receipt_view(row, tuple(delivery_view(each) for each in deliveries), past)
 
     async def closed_among(self, receipts: Collection[UUID]) -> set[UUID]:
-        """Which of these receipts are closed. Each of them was found under its tenant before."""
+        """Return the receipts that are closed. The caller must already have checked their tenant."""
         async with self._database.connection() as connection:
             return {row[0] for row in await connection.fetch(statements.text("closed_receipts"), list(receipts))}
 
     async def payload(self, tenant: str, receipt: UUID) -> Payload | None:
-        """The event's payload, None if there is no such receipt."""
+        """Return the event's payload, or None if the receipt does not exist."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("read_payload"), tenant, receipt, ids.day_of(receipt))
         return Payload(row["content_type"], row["payload"]) if row else None
 
     async def delivery(self, tenant: str, delivery: UUID) -> DeliveryView | None:
-        """One delivery of the tenant, None if there is none of that id."""
+        """Return the tenant's delivery, or None if it does not exist."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("get_delivery"), tenant, delivery)
         return delivery_view(row) if row else None
 
     async def attempts(self, delivery: DeliveryView) -> list[AttemptView]:
-        """Every attempt of a delivery in order, at most 1,000."""
+        """Return up to 1,000 attempts of a delivery, oldest first."""
         made_at = datetime.fromtimestamp(ids.unix_ms(delivery.id) / 1000, UTC)
-        # the id carries the gateway's clock, the attempts the database's: leave room for their difference
+        # The id uses the gateway's clock and attempts use the database's, so allow for clock skew.
         not_before = made_at - timedelta(days=1)
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("delivery_attempts"), delivery.id, not_before)
@@ -172,7 +172,7 @@ class Receipts:
 
 
 def delivery_view(row: asyncpg.Record) -> DeliveryView:
-    """A row of `shown_deliveries`."""
+    """Convert a row of the `shown_deliveries` view."""
     held = bool(row["lane_held"])
     return DeliveryView(
         id=row["id"],
@@ -199,7 +199,7 @@ def delivery_view(row: asyncpg.Record) -> DeliveryView:
 
 
 async def past_generations(connection: Connection, receipts: Sequence[asyncpg.Record]) -> tuple[PastGeneration, ...]:
-    """The past generations of the deliveries of these receipts, whose rows were read before."""
+    """Load the past generations of the deliveries of these receipt rows."""
     redriven = [row["id"] for row in receipts if row["redriven"]]
     if not redriven:
         return ()
@@ -209,7 +209,7 @@ async def past_generations(connection: Connection, receipts: Sequence[asyncpg.Re
 def receipt_view(
     row: asyncpg.Record, deliveries: tuple[DeliveryView, ...], past: tuple[PastGeneration, ...] = ()
 ) -> ReceiptView:
-    """A row of `get_receipt` or `show_receipts`, with its deliveries and their past."""
+    """Convert a row of `get_receipt` or `show_receipts`."""
     return ReceiptView(
         id=row["id"],
         event_id=row["event_id"],

@@ -1,5 +1,5 @@
--- Receipts, deliveries and attempts as their tenant sees them. Every statement names the tenant, or is about what was
--- found under it before.
+-- Receipts, deliveries and attempts. Every statement filters by tenant or takes ids that were already checked against
+-- the tenant.
 
 -- name: get_receipt
 -- parameters: tenant, id, journal day
@@ -26,7 +26,7 @@ select d.* from shown_deliveries d where d.tenant = $1 and d.id = $2;
 -- name: past_generations
 -- parameters: receipts uuid[]
 -- index: past_generations_pkey
--- The generations of their deliveries that ended by a re-drive. The receipts were found under their tenant before.
+-- Return the generations that a re-drive ended. The caller has checked the receipts' tenant.
 select g.delivery_id, g.redriven_at, g.acked_at, g.dead_at
 from unnest($1::uuid[]) as r (id)
 cross join lateral (
@@ -40,13 +40,13 @@ order by g.delivery_id, g.redriven_at;
 -- name: closed_receipts
 -- parameters: receipts uuid[]
 -- index: receipts_pkey
--- For whoever waits: each receipt was found under its tenant before.
+-- The caller has checked the receipts' tenant.
 select r.id from receipts r where r.id = any ($1::uuid[]) and r.outcome is not null;
 
 -- name: delivery_attempts
 -- parameters: delivery id, not before
 -- index: delivery_attempts_pkey
--- The delivery was found under its tenant before; an attempt is never older than its delivery.
+-- The caller has checked the delivery's tenant. An attempt is never older than its delivery.
 select a.attempt, a.generation, a.at, a.outcome_class::text as outcome_class, a.reason, a.deferred_for_ms,
        a.status_code, a.error_class, a.snippet, a.wait_ms, a.connect_ms, a.send_ms, a.first_byte_ms, a.total_ms,
        a.display_url

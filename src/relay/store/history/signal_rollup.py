@@ -1,7 +1,6 @@
-"""The days of the signals: what was normal of them.
+"""Roll per-minute signal data up into daily normal ranges, and prune old data.
 
-Owns how minutes become days, and how both go. Invariant: a day is made of its minutes anew until it has all of them, so
-that neither a process that ends in between nor a clock that is set back leaves it with too many or too few.
+A day is recomputed until it includes all of its minutes, so a crash or a clock change cannot skew its totals.
 """
 
 from __future__ import annotations
@@ -19,13 +18,13 @@ STRETCH = timedelta(minutes=5)
 
 
 class SignalDays:
-    """The days of one database; any number of processes may be at them. All raise `StoreUnavailable`."""
+    """The daily rollup, which is safe to run in several processes. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     async def condense(self) -> None:
-        """Make the days that are over of their minutes, unless they have all of them already."""
+        """Roll up each completed day that does not yet include all of its minutes."""
         async with self._alone() as connection:
             if connection is not None:
                 await connection.execute(statements.text("condense_dead_letters"), *signals.DAYS_RANGE)
@@ -35,8 +34,10 @@ class SignalDays:
             await self._condense_commits(day)
 
     async def forget(self, *, batch: int) -> int:
-        """Let go of minutes and days that nothing is made of any more, at most a batch of each kind, and of whatever is
-        a removed tenant's; answers how many went of the kind of which most did, 0 where somebody else is at it."""
+        """Delete up to `batch` expired rows from each table, and all rows of removed tenants.
+
+        Return the largest count deleted from one table, or 0 if another process holds the lock.
+        """
         async with self._alone() as connection:
             if connection is None:
                 return 0
@@ -47,12 +48,12 @@ class SignalDays:
 
     @asynccontextmanager
     async def _alone(self) -> AsyncIterator[Connection | None]:
-        """A transaction that nobody else has one like; None where somebody has."""
+        """Open a transaction that holds the rollup lock. Yield None if another process holds it."""
         async with self._database.transaction() as connection:
             yield connection if await connection.fetchval(statements.text("try_signal_days")) else None
 
     async def _condense_commits(self, day: date) -> None:
-        """An hour at a time: whoever else runs in this process need not wait for the whole."""
+        """Roll up a day's commit latencies one hour at a time, to avoid blocking the event loop."""
         midnight = datetime.combine(day, time(), UTC)
         slow, commits = list[float](), 0
         for hour in range(24):

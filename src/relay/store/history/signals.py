@@ -1,8 +1,7 @@
-"""The three signals: what they are now.
+"""Record and read the three health signals: commit latency, oldest open receipt and dead-letter inflow.
 
-Owns what is read of them for one tenant, and the counting of what they are made of; their days are in `signal_days`.
-Invariants: a dead letter is counted once, in the transaction in which it died, whatever becomes of it; and a reading
-costs the tenant's lanes, never its deliveries.
+A dead letter is counted once, in the transaction that creates it, even if it is re-driven later. The cost of a read
+depends on the tenant's number of endpoints, not its deliveries. Daily rollups are in `signal_rollup`.
 """
 
 from __future__ import annotations
@@ -23,21 +22,21 @@ from relay.store.db.database import Connection, Database
 from relay.store.maintenance.health import DEFAULT_PROMISES, PRESENT_SECONDS, Promises
 
 GATEWAY_SESSION = "relay gateway checks"
-"""Each gateway worker has one session of this name, by which it is counted."""
+"""The `application_name` used to count gateway workers. Each has exactly one such session."""
 
 COMMIT_MINUTES = 5
-"""The 99th percentile is that of so many minutes: it pages where it has been above its mark for so long."""
+"""The period covered by the p99 commit latency, which matches the duration of its alert."""
 
 MOST_CONSUMERS = 100
 MOST_OF_YESTERDAY = 20
-"""So many consumers are named, and of those that have no dead letters now but had yesterday."""
+"""Maximum number of endpoints listed, and of extra endpoints that had dead letters yesterday but have none now."""
 
 MOST_COUNTED = 10_000
-"""Deliveries are counted up to so many: more are more than a page can show, and would cost each reading more."""
+"""Delivery counts stop at this number to bound the cost of a read."""
 
 ACCEPTED_SECONDS = 60.0
 MOST_ACCEPTED = 2_000
-"""The pace of what is accepted is that of the last minute, or of so many events if those came in less."""
+"""The ingest rate is measured over the last minute or this many events, whichever is shorter."""
 
 ACKED_SECONDS = 60.0
 
@@ -46,7 +45,7 @@ ADDED_UP_AT_ONCE = 10_000
 
 @dataclass(frozen=True, slots=True)
 class Signal:
-    """A signal: its value now (None where there is none), what is normal (None until that is known), its marks."""
+    """A signal's current value, normal range and thresholds. The value and the range are None when unknown."""
 
     value: float | None
     normal: NormalRange | None
@@ -56,8 +55,7 @@ class Signal:
 
 @dataclass(frozen=True, slots=True)
 class Inflow:
-    """One consumer's dead letters of the last quarter of an hour, by reason; `consumer` is empty for events that no
-    endpoint wanted."""
+    """An endpoint's dead letters in the last 15 minutes, by reason. `consumer` is empty for unrouted events."""
 
     consumer: str
     letters: int
@@ -68,7 +66,7 @@ class Inflow:
 
 @dataclass(frozen=True, slots=True)
 class Lane:
-    """Whose lane it is."""
+    """An endpoint's name and id."""
 
     consumer: str
     endpoint: UUID
@@ -76,7 +74,7 @@ class Lane:
 
 @dataclass(frozen=True, slots=True)
 class ClosedLanes:
-    """How many lanes a gate keeps closed while something in them is due, and the first of them by name."""
+    """The number of endpoints with due deliveries that one limit blocks, and the first of them by name."""
 
     lanes: int
     first: Sequence[Lane]
@@ -84,8 +82,7 @@ class ClosedLanes:
 
 @dataclass(frozen=True, slots=True)
 class Lanes:
-    """By how much the latest lane is late, what each gate keeps closed, how many breakers are not closed, and the first
-    of those by name."""
+    """A tenant's worst delivery lag, blocked endpoints by limit, and open circuit breakers."""
 
     late_seconds: float
     gates: Mapping[str, ClosedLanes]
@@ -95,7 +92,7 @@ class Lanes:
 
 @dataclass(frozen=True, slots=True)
 class Depth:
-    """How many deliveries there are, each number up to `MOST_COUNTED`."""
+    """Delivery counts, each capped at `MAX_COUNTED`."""
 
     pending: int
     in_flight: int
@@ -104,8 +101,10 @@ class Depth:
 
 @dataclass(frozen=True, slots=True)
 class SignalsRead:
-    """The signals of a tenant at one moment, and what explains them. Times and ages are in seconds; the commits are
-    those of all tenants, who share the journal."""
+    """A tenant's signals and supporting data. Durations are in seconds.
+
+    Commit statistics cover all tenants, because they share the journal.
+    """
 
     at: datetime
     commit: Signal
@@ -123,17 +122,17 @@ class SignalsRead:
 
 
 class Signals:
-    """The signals of one database. All raise `StoreUnavailable`."""
+    """Storage for the health signals. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, database: Database, promises: Promises = DEFAULT_PROMISES) -> None:
         self._database = database
         self._promises = promises
 
     async def read(self, tenant: str) -> SignalsRead:
-        """What the signals of a tenant say now."""
+        """Return the tenant's current signals."""
         async with self._database.connection() as connection:
             there = await connection.fetchrow(statements.text("processes_now"), GATEWAY_SESSION, PRESENT_SECONDS)
-            assert there is not None, "counts answer one row"
+            assert there is not None, "an aggregate returns one row"
             commit, commits = await _commit(connection)
             oldest, receipt = await self._oldest_open(connection, tenant)
             inflow, more = await _inflow(connection, tenant)
@@ -154,17 +153,17 @@ class Signals:
             )
 
     async def add_commits(self, counts: Sequence[int]) -> None:
-        """Add commits, counted by the bucket of how long they took, to this minute's."""
+        """Add a histogram of commit latencies to the current minute."""
         async with self._database.connection() as connection:
             await connection.execute(statements.text("add_commits"), sum(counts), counts)
 
     async def add_acks(self, acks: Mapping[str, int]) -> None:
-        """Add acks of tenants, as of now."""
+        """Add per-tenant ack counts to the current interval."""
         async with self._database.connection() as connection:
             await connection.execute(statements.text("add_acks"), list(acks), list(acks.values()))
 
     async def add_up_dead_letters(self) -> int:
-        """Add noted dead letters up by the minute, at most `ADDED_UP_AT_ONCE`; answers how many those were."""
+        """Aggregate a batch of newly recorded dead letters by minute, and return the number of rows processed."""
         async with self._database.connection() as connection:
             added: int = await connection.fetchval(statements.text("add_up_dead_letters"), ADDED_UP_AT_ONCE)
         return added
@@ -186,13 +185,13 @@ class Signals:
 
 
 async def forget_tenant(connection: Connection, tenant: str) -> None:
-    """Let go of whatever the signals have of a tenant."""
+    """Delete a tenant's signal data."""
     await connection.execute(statements.text("forget_signals_of_tenant"), tenant)
 
 
 async def _depth(connection: Connection, tenant: str) -> Depth:
     row = await connection.fetchrow(statements.text("depth_of_tenant"), tenant, MOST_COUNTED)
-    assert row is not None, "counts answer one row"
+    assert row is not None, "an aggregate returns one row"
     pending, in_flight, dead = (min(row[name], MOST_COUNTED) for name in ("pending", "in_flight", "dead"))
     return Depth(pending, in_flight, dead)
 
@@ -207,8 +206,10 @@ async def _commit(connection: Connection) -> tuple[Signal, int]:
 
 
 async def _inflow(connection: Connection, tenant: str) -> tuple[list[Inflow], int]:
-    """Of each consumer that has any now, those with most first, then of some that had any yesterday; and of how many
-    consumers more there are any now."""
+    """Return the dead-letter inflow per endpoint, and the number of endpoints omitted.
+
+    Endpoints with the most dead letters come first, followed by some that had dead letters yesterday.
+    """
     found: dict[str, dict[DeadReason, int]] = {}
     for row in await connection.fetch(statements.text("recent_dead_letters"), tenant):
         found.setdefault(row["consumer"], {})[DeadReason(row["reason"])] = row["letters"]
@@ -225,7 +226,7 @@ async def _inflow(connection: Connection, tenant: str) -> tuple[list[Inflow], in
 
 async def _lanes(connection: Connection, tenant: str) -> Lanes:
     row = await connection.fetchrow(statements.text("lanes_now"), tenant, MOST_CONSUMERS)
-    assert row is not None, "an aggregate answers one row"
+    assert row is not None, "an aggregate returns one row"
     gates = {
         gate: ClosedLanes(lanes, _named(first)) for gate, (lanes, first) in json.loads(row["gates"] or "{}").items()
     }
@@ -239,7 +240,7 @@ def _named(lanes: Sequence[tuple[str, str]]) -> list[Lane]:
 def _of_consumer(
     consumer: str, reasons: Mapping[DeadReason, int], past: Sequence[tuple[float, float]], days: int
 ) -> Inflow:
-    """A day without a row is one without dead letters."""
+    """Build an endpoint's inflow. Days without a row count as days with no dead letters."""
     letters = sum(reasons.values())
     normal = signals.normal_range([*past, *([(0.0, 0.0)] * (days - len(past)))])
     return Inflow(consumer, letters, reasons, normal, signals.verdict_of_dead_letters(letters, reasons))
@@ -248,8 +249,8 @@ def _of_consumer(
 async def _accepted(connection: Connection, tenant: str, now: datetime) -> float:
     since = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))
     row = await connection.fetchrow(statements.text("accepted_lately"), tenant, since, MOST_ACCEPTED)
-    assert row is not None, "a count answers one row"
+    assert row is not None, "an aggregate returns one row"
     if row["events"] < MOST_ACCEPTED:
         return float(row["events"]) / ACCEPTED_SECONDS
-    # by the gateways' clocks, which may be ahead
+    # Ids use the gateways' clocks, which may be ahead of the database's.
     return float(row["events"]) / max(now.timestamp() - ids.unix_ms(row["first"]) / 1000, 0.1)

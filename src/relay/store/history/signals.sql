@@ -1,9 +1,9 @@
--- The three signals: what they are kept in, and what is read of them.
+-- Storage and queries for the three health signals.
 
 -- name: add_commits
 -- parameters: commits bigint, counts integer[]
 -- index: commit_minutes_pkey
--- Of the minute that it is by the database's clock.
+-- Add to the current minute, by the database's clock.
 insert into commit_minutes as m (minute, commits, counts) values (date_trunc('minute', now()), $1, $2)
 on conflict (minute) do update
 set commits = m.commits + excluded.commits,
@@ -21,8 +21,8 @@ on conflict (tenant, at) do update set acks = c.acks + excluded.acks;
 -- name: add_up_dead_letters
 -- parameters: batch integer
 -- index: dead_letter_minutes_pkey
--- What was noted moves into its minute. Whatever somebody else is at is theirs to add up. What is noted of a tenant that
--- was removed is nobody's to see. What was taken back is noted with less than nothing.
+-- Move new dead-letter records into per-minute totals. Skip rows that another process has locked, and drop rows of
+-- removed tenants. A negative count cancels a voided event.
 with taken as (
     delete from dead_letters_noted n
     where n.ctid = any (array(select o.ctid from dead_letters_noted o limit $1 for update skip locked))
@@ -41,8 +41,8 @@ select count(*) from taken;
 -- name: keep_oldest_open
 -- parameters: tenants text[], ages double precision[]
 -- index: open_receipt_days_pkey
--- Of the stretch of five minutes that it is by the database's clock, for each tenant the oldest that was seen in it, and
--- for no tenant that it was looked for.
+-- Keep each tenant's maximum age for the current five-minute slot. The row with an empty tenant records which slots
+-- were sampled.
 insert into open_receipt_days as o (tenant, day, oldest)
 select n.tenant, (now() at time zone 'UTC')::date,
        array_fill(null::real, array[s.place]) || n.age::real || array_fill(null::real, array[287 - s.place])
@@ -61,13 +61,13 @@ where exists (select from unnest(o.oldest, excluded.oldest) as a (before, new)
 -- name: try_signal_days
 -- parameters:
 -- index:
--- One at a time is at the days, until the end of its transaction; nobody waits for that.
+-- Try to take the rollup lock until the transaction ends, without waiting.
 select pg_try_advisory_xact_lock(hashtext('signal_days'));
 
 -- name: days_to_condense
 -- parameters:
 -- index: commit_minutes_pkey, commit_days_pkey
--- Days that are over, whose minutes are all still there, and of which a minute is not in their row.
+-- Return completed days whose minutes are all still stored but are not all included in the daily row.
 select m.day from (
     select (c.minute at time zone 'UTC')::date as day, sum(c.commits) as commits from commit_minutes c
     where c.minute >= date_trunc('day', now()) - interval '2 days' and c.minute < date_trunc('day', now())
@@ -92,8 +92,8 @@ set commits = excluded.commits, low = excluded.low, high = excluded.high;
 -- name: condense_dead_letters
 -- parameters: low share double precision, high share double precision
 -- index: dead_letter_minutes_minute
--- Days that are over, from their minutes as long as those are there. A day has 96 quarters of an hour, and most of them
--- have no dead letter of a consumer: the n-th smallest of the 96 is one of those that have, or none.
+-- Roll up completed days whose minutes are still stored. A day has 96 quarter-hours, and those without dead letters
+-- have no row. The array index accounts for those implicit zeros.
 insert into dead_letter_days as d (tenant, day, consumer, letters, low, high)
 select q.tenant, q.day, q.consumer, sum(q.letters),
        coalesce((array_agg(q.letters order by q.letters))[ceil($1::float8 * 96)::integer - 96 + count(*)::integer], 0),
@@ -115,8 +115,8 @@ where d.letters is distinct from excluded.letters;
 -- name: forget_signals
 -- parameters: days integer, batch integer
 -- index: commit_minutes_pkey, dead_letter_minutes_minute, acks_counted_at, commit_days_pkey, open_receipt_days_day, dead_letter_days_day
--- Minutes stay for the days that are made of them, and days as long as they say what is normal. Of each kind at most a
--- batch; answers how many of the kind of which there were most.
+-- Delete minutes that are no longer needed for rollups and days outside the normal-range period, up to one batch per
+-- table. Return the largest count deleted from one table.
 with minutes as (
     delete from commit_minutes c where c.ctid = any (array(
         select c0.ctid from commit_minutes c0
@@ -154,13 +154,13 @@ select greatest((select count(*) from minutes), (select count(*) from letters), 
 -- name: lately_removed_tenants
 -- parameters:
 -- index:
--- For whom somebody may just have been adding up.
+-- A concurrent aggregation may have written rows for these tenants after their removal.
 select t.id from tenants t where t.removed_at > now() - interval '1 day';
 
 -- name: forget_signals_of_tenant
 -- parameters: tenant
 -- index: dead_letter_minutes_pkey, dead_letter_days_pkey, open_receipt_days_pkey, acks_counted_pkey
--- What is noted and not added up yet goes when somebody would.
+-- Records that are not aggregated yet are dropped by add_up_dead_letters.
 with minutes as (
     delete from dead_letter_minutes m where m.tenant = $1
 ), days as (
@@ -185,8 +185,7 @@ where d.day >= (now() at time zone 'UTC')::date - $1::integer and d.day < (now()
 -- name: oldest_open
 -- parameters: tenant, retry window seconds, window seconds of the preset, ack seconds
 -- index: endpoints_page, deliveries_of_endpoint, journal_pkey
--- The oldest event that is owed something which nobody but Relay can help, as in measure_queue, of one tenant.
--- tests/store/test_signals.py holds both to one answer.
+-- Return one tenant's oldest open receipt, by the same rules as measure_queue. A test checks that they agree.
 select extract(epoch from now() - j.committed_at)::double precision as age, first.receipt_id
 from endpoints e
 cross join unnest('{pending,in_flight}'::delivery_status[]) as s (status)
@@ -212,8 +211,7 @@ order by j.committed_at limit 1;
 -- name: normal_open
 -- parameters: tenant, days integer, low share double precision, high share double precision
 -- index: open_receipt_days_pkey, tenants_pkey
--- Of each day that is over and since which there is the tenant: between which ages lay what was seen, of the stretches in
--- which it was looked for.
+-- Return the low and high percentiles of the sampled ages for each completed day since the tenant was created.
 select (r.ages)[1] as low, (r.ages)[2] as high
 from open_receipt_days looked
 left join open_receipt_days found on found.tenant = $1 and found.day = looked.day
@@ -228,7 +226,7 @@ where looked.tenant = '' and looked.day >= (now() at time zone 'UTC')::date - $2
 -- name: recent_dead_letters
 -- parameters: tenant
 -- index: dead_letter_minutes_pkey, dead_letters_noted_tenant
--- Of the last quarter of an hour, to the minute, those included that are not added up yet.
+-- Count the last 15 minutes, including records that are not aggregated yet.
 select l.consumer, l.reason::text as reason, sum(l.letters)::bigint as letters
 from (
     select m.consumer, m.reason, m.letters from dead_letter_minutes m
@@ -245,7 +243,7 @@ order by l.consumer, l.reason;
 -- name: consumers_of_yesterday
 -- parameters: tenant, most integer
 -- index: dead_letter_days_pkey
--- Those with most dead letters on the last day that is over.
+-- Return the endpoints with the most dead letters yesterday.
 select d.consumer from dead_letter_days d
 where d.tenant = $1 and d.day = (now() at time zone 'UTC')::date - 1
 order by d.letters desc, d.consumer limit $2;
@@ -253,7 +251,7 @@ order by d.letters desc, d.consumer limit $2;
 -- name: normal_dead_letters
 -- parameters: tenant, days integer, consumers text[]
 -- index: dead_letter_days_pkey
--- Of each of these that had any: the lows and highs of its days.
+-- Return the daily lows and highs of each given endpoint that had dead letters.
 select d.consumer, array_agg(d.low) as lows, array_agg(d.high) as highs
 from generate_series(1, $2::integer) as n (ago)
 cross join unnest($3::text[]) as c (name)
@@ -267,8 +265,8 @@ group by d.consumer;
 -- name: days_counted
 -- parameters: tenant, consumers text[]
 -- index: endpoints_every_name, tenants_pkey, schema_migrations_pkey
--- How many whole days each consumer (of no name: the tenant) has been there while dead letters were noted, which they
--- are since the migration of that number.
+-- Count the full days of data for each endpoint, or for the tenant if the name is empty. Recording began with migration
+-- 35.
 select c.consumer,
        (now() at time zone 'UTC')::date - 1
            - (greatest(n.since, coalesce(e.since, t.created_at)) at time zone 'UTC')::date as days
@@ -282,14 +280,14 @@ cross join lateral (
 -- name: accepted_lately
 -- parameters: tenant, first id, most integer
 -- index: receipts_page
--- How many events the newest are, and the first of them.
+-- Count the most recent events and return the id of the oldest among them.
 select count(*) as events, (array_agg(r.id order by r.id))[1] as first
 from (select r0.id from receipts r0 where r0.tenant = $1 and r0.id >= $2 order by r0.id desc limit $3) r;
 
 -- name: acked_lately
 -- parameters: tenant
 -- index: acks_counted_pkey
--- In the last whole minute of ten seconds each that every process has told of.
+-- Sum the latest six ten-second intervals that every process has already reported.
 select coalesce(sum(a.acks), 0)::bigint from acks_counted a
 where a.tenant = $1 and a.at >= date_bin('10 seconds', now(), 'epoch') - interval '80 seconds'
   and a.at < date_bin('10 seconds', now(), 'epoch') - interval '20 seconds';
@@ -297,9 +295,9 @@ where a.tenant = $1 and a.at >= date_bin('10 seconds', now(), 'epoch') - interva
 -- name: lanes_now
 -- parameters: tenant, most names integer
 -- index: endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey, deliveries_pending
--- How late the latest lane of the tenant is, which lanes each gate keeps closed while something in them is due, and whose
--- breaker is not closed, the first of them by name. As in measure_lateness: what a gate keeps waiting is due when that
--- opens. What is paused by a person, and what its own answer has disabled, are told apart.
+-- Return the tenant's worst delivery lag, the endpoints with due deliveries that each limit blocks, and the endpoints
+-- whose circuit breaker is not closed. As in measure_lateness, a blocked delivery counts as due once the block ends.
+-- Paused and disabled endpoints are reported separately.
 with lane as materialized (
     select e.id, e.name, s.breaker <> 'closed' as has_open_breaker,
            case when f.due_at <= now() then
@@ -331,8 +329,7 @@ from lane l;
 -- name: depth_of_tenant
 -- parameters: tenant, most integer
 -- index: endpoints_page, deliveries_of_endpoint, deliveries_dead, receipts_unrouted
--- How many deliveries are pending and in flight, how many dead letters wait for a person, events that no endpoint wanted
--- included, each counted up to so many.
+-- Count pending deliveries, in-flight deliveries and dead letters (including unrouted events), each up to the limit.
 select (select count(*) from (
             select from endpoints e cross join lateral (
                 select from deliveries d where d.endpoint_id = e.id and d.status = 'pending' limit $2) d
@@ -351,7 +348,7 @@ select (select count(*) from (
 -- name: processes_now
 -- parameters: session name of a gateway text, present seconds double precision
 -- index:
--- How many gateway workers have a session, and how many dispatchers have lately reported.
+-- Count connected gateway workers and dispatchers with a recent heartbeat.
 select (select count(*) from pg_stat_activity a
         where a.datname = current_database() and a.application_name = $1) as gateways,
        (select count(*) from heartbeats h

@@ -1,8 +1,7 @@
-"""The append: an event, its receipt, its key and its fan-out in one transaction and one round trip.
+"""Append events with their receipts, idempotency keys and deliveries in one transaction and one round trip.
 
-Owns the group's shape and the answers, and the void, which takes events back that no quorum confirmed. Routing and the
-wording of the 202 belong to the gateway. Invariant: either every event of a group that is `appended` is on this
-server's disk with its whole fan-out when `append` returns, or none is.
+A batch is atomic: when `append` returns, every appended event and all of its deliveries are on this server's disk.
+Events that the quorum does not confirm in time can be voided afterward.
 """
 
 from __future__ import annotations
@@ -24,10 +23,10 @@ from relay.store.db.database import Database
 
 @dataclass(frozen=True, slots=True)
 class IdempotencyKey:
-    """The sender's name for a request, with the answer that later requests of that name get.
+    """A sender's idempotency key and the response to replay for it.
 
-    The position is the only part of the answer that the append itself assigns: the answer is
-    `answer_head + str(position) + answer_tail`. `signed` says that the request's signature may come again.
+    The append assigns the journal position, so the response is `response_head + str(position) + response_tail`.
+    `signed` means that the request has a signature that could be replayed.
     """
 
     key: str
@@ -39,7 +38,7 @@ class IdempotencyKey:
 
 @dataclass(frozen=True, slots=True)
 class Addition:
-    """One event to append: `partition` is its tenant's, `fan_out` pairs each delivery's id with its endpoint's."""
+    """An event to append. `partition` is its tenant's, and `fan_out` holds (delivery id, endpoint id) pairs."""
 
     envelope: Envelope
     partition: int
@@ -49,7 +48,7 @@ class Addition:
 
 @dataclass(frozen=True, slots=True)
 class Versions:
-    """What a gateway's snapshot was made of; the append refuses to work from an older one."""
+    """The versions of a gateway's cached configuration. The append rejects outdated versions."""
 
     rules: int
     credentials: int
@@ -57,20 +56,22 @@ class Versions:
 
 
 class AppendResult(StrEnum):
-    """What became of one event of a group."""
+    """The result for one event in a batch."""
 
     APPENDED = "appended"
     REVIVED = "revived"
-    """It was there and void, and counts from now on."""
+    """The event had been voided and is now restored."""
     REPLAYED = "replayed"
     CONFLICT = "conflict"
 
 
 @dataclass(frozen=True, slots=True)
 class Appended:
-    """`answer` is the first answer's exact bytes for a replay and a revival, else None; then `earlier` is that event's
-    receipt. `position` is None only for a conflict. `log_from` is a place in the log before the end of the append, and
-    `timeline` the server's, which changes with each failover; 0 for a conflict.
+    """The details of one event's append.
+
+    For a replayed or revived event, `response` is the original response and `earlier` is the original receipt id.
+    `lsn_before` is a WAL position before the commit, and `timeline` is the server's timeline. For a conflict, both are
+    0 and `position` is None.
     """
 
     result: AppendResult
@@ -82,25 +83,25 @@ class Appended:
 
 
 class Voided(StrEnum):
-    """What became of an event that is to be void."""
+    """The result of trying to void an event."""
 
     VOID = "void"
-    """Nothing of it was sent, nor will be."""
+    """The event was not sent and never will be."""
     CONFIRMED = "confirmed"
-    """It is on the quorum after all."""
+    """The event reached the quorum after all."""
     UNKNOWN = "unknown"
-    """It may be on the quorum, and may have been sent; it stays."""
+    """The event may have reached the quorum and been sent, so it is kept."""
 
 
 class StaleSnapshot(Exception):
-    """Rules, credentials or schemas have changed since the snapshot. Nothing is written: load it and start over."""
+    """Rules, credentials or schemas changed after the snapshot. Nothing was written. Reload and try again."""
 
 
 class Journal:
-    """The journal of one database.
+    """Write access to the journal.
 
-    A name is remembered for `key_retention_seconds`, and whatever shares an append with a signed request at least as
-    long as that is known again: its name must not be free while anybody could send it once more.
+    Idempotency keys are kept for `key_retention_seconds`. In a batch with a signed request, they are kept at least as
+    long as the signature can be replayed.
     """
 
     def __init__(self, database: Database, *, key_retention_seconds: float) -> None:
@@ -108,11 +109,11 @@ class Journal:
         self._key_retention_seconds = key_retention_seconds
 
     async def append(self, versions: Versions, group: Sequence[Addition]) -> list[Appended]:
-        """Append a group; answers one result per event, in order.
+        """Append a batch and return one result per event, in order.
 
-        No two events of a group may bear the same tenant, source and key. Raises `StaleSnapshot` if `versions` are not
-        the newest, `StoreUnavailable` if the database did not answer (then the events may or may not be durable),
-        `StoreBusy` and `StoreRefused` if it refused (then none of them is).
+        No two events may have the same tenant, source and key. Raise `StaleSnapshot` if `versions` is outdated. After
+        `StoreBusy` or `StoreRefused`, nothing was stored. If the database did not respond (`StoreUnavailable`), the
+        events may or may not be stored.
         """
         seconds = self._key_retention_seconds
         if any(addition.key is not None and addition.key.signed for addition in group):
@@ -122,7 +123,7 @@ class Journal:
             rows = await connection.fetch(statements.text("append_events"), *arguments)
         if rows and rows[0]["ordinal"] == 0:
             raise StaleSnapshot
-        assert len(rows) == len(group), "a key that was found taken stays locked until its row is read"
+        assert len(rows) == len(group), "an existing key stays locked until its row is read"
         results: list[Appended] = [_UNSET] * len(group)
         for ordinal, result, number, head, tail, earlier, log_from, timeline in rows:
             position = None if number is None else JournalPosition(group[ordinal - 1].partition, number)
@@ -139,10 +140,11 @@ class Journal:
         names: Sequence[str],
         promise: str | None,
     ) -> dict[UUID, Voided]:
-        """Take events back that were appended or revived behind `log_from` of `timeline`, and not confirmed in time.
+        """Void events that were committed after `lsn_before` on `timeline` but not confirmed in time.
 
-        They are kept if `standbys` of the `names` have them on disk by now, and the server still has the list of
-        standbys that was its `promise`. Raises `StoreUnavailable`; then it may still happen.
+        They count as confirmed if `standbys` of the servers in `names` have now flushed them and
+        `synchronous_standby_names` still equals `standby_setting`. After `StoreUnavailable`, the events may still be
+        voided.
         """
         async with self._database.connection() as connection:
             rows = await connection.fetch(
@@ -151,7 +153,7 @@ class Journal:
         return {receipt: Voided(result) for receipt, result in rows}
 
     async def standing(self, receipts: Sequence[UUID]) -> set[UUID]:
-        """Which of these events are not void, seen behind whoever is about to declare them so."""
+        """Return the receipts that are not void, after waiting for any concurrent attempt to void them."""
         async with self._database.transaction() as connection:
             return {row[0] for row in await connection.fetch(statements.text("lock_standing"), list(receipts))}
 
@@ -170,7 +172,7 @@ def _appended(
 ) -> Appended:
     if result == AppendResult.CONFLICT:
         return _UNSET
-    assert position is not None, "a day that a living key points to is not dropped"
+    assert position is not None, "a day is not dropped while an unexpired key refers to it"
     answer = None if head is None or tail is None else head + str(position).encode() + tail
     return Appended(AppendResult(result), position, answer, earlier, log_from, timeline)
 

@@ -1,4 +1,4 @@
--- The journal: the append is a function (see migrations), the rest reads.
+-- Append events to the journal and read their payloads.
 
 -- name: append_events
 -- parameters: rules, credentials, schemas, key seconds, receipt[], day[], partition[], tenant[], source[], event_id[],
@@ -6,7 +6,7 @@
 --             checked_us[], assigned_us[], fan_out[], key[], fingerprint[], answer_head[], answer_tail[],
 --             delivery's event[], delivery[], delivery's receipt[], delivery's endpoint[]
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
--- `timeline` is the server's: only a proof of the same one is about this append.
+-- See functions/append_events.sql. A quorum confirmation covers this append only if it has the same `timeline`.
 select a.*, t.timeline
 from append_events(
     $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24,

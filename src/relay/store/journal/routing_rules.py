@@ -1,8 +1,7 @@
-"""The routing rules in the database, as a gateway reads them.
+"""Load routing rules for a gateway: all rules once, in pages, and then only the changes.
 
-Owns that reading: all rules in pages, once, and then what changed. Invariant: what is read is of one moment, that of
-its versions, and no statement reads more than a page or what was changed; so an event waits for the change of an
-endpoint as long among a million endpoints as among ten.
+A snapshot is consistent with its versions. No statement reads more than one page or the changed rules, so the delay
+after an endpoint change does not grow with the number of endpoints.
 """
 
 from __future__ import annotations
@@ -19,15 +18,17 @@ from relay.store.db.database import Database
 from relay.store.journal.append import Versions
 
 PAGE = 2_000
-"""Rules that are read at once: some milliseconds of the server and of the event loop."""
+"""Rules per query. A page takes a few milliseconds on the server and on the event loop."""
 
 _FIRST = UUID(int=0)
 
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """What a gateway routes from: of one moment, named by its versions. `partitions` maps tenants to theirs; `mark`
-    tells the version of the rules from another one of its number, None where nothing has changed yet.
+    """The routing configuration at specific versions.
+
+    `partitions` maps tenants to journal partitions. `mark` distinguishes rule versions that have the same number, and
+    is None until the first change.
     """
 
     versions: Versions
@@ -37,24 +38,24 @@ class Snapshot:
 
 
 async def snapshot(database: Database, known: Snapshot | None = None) -> Snapshot:
-    """The rules as they are now. From those that are `known` if what happened since is on record, else from all.
+    """Return the current rules, updating `known` incrementally if the change log allows it.
 
-    Raises `StoreUnavailable`.
+    Can raise `StoreUnavailable`.
     """
     found = None if known is None else await _changed(database, known)
     while found is None:
-        # what changes while the pages are read is in the changes since the beginning
+        # Applying the changes since the first page makes the paged read consistent.
         found = await _changed(database, await _whole(database))
     return found
 
 
 async def _whole(database: Database) -> Snapshot:
-    """All rules, each as it was at some moment between now and the end, and the versions of now."""
+    """Load all rules in pages, with the versions from before the first page. Later pages may be newer."""
     async with database.connection() as connection:
         row = await connection.fetchrow(statements.text("changed_rules"), None, None, None)
-    assert row is not None, "the first migration writes the versions row"
+    assert row is not None, "the first migration creates the versions row"
     rules: list[Rule] = []
-    # many endpoints want the same, of one tenant: a million of them take half the memory
+    # Intern repeated tenants and patterns. This halves the memory used by a million endpoints.
     tenants: dict[str, str] = {}
     wanted: dict[tuple[str, ...], tuple[str, ...]] = {}
     after, rows = _FIRST, PAGE
@@ -74,12 +75,12 @@ async def _whole(database: Database) -> Snapshot:
 
 
 async def _changed(database: Database, known: Snapshot) -> Snapshot | None:
-    """What the known ones have become, None if that is not on record."""
+    """Return `known` with later changes applied, or None if the change log is incomplete."""
     async with database.connection() as connection:
         row = await connection.fetchrow(
             statements.text("changed_rules"), known.versions.rules, known.mark, known.versions.credentials
         )
-    assert row is not None, "the first migration writes the versions row"
+    assert row is not None, "the first migration creates the versions row"
     if not row["follows"]:
         return None
     changes = _CHANGES.decode(row["changes"] or "[]")

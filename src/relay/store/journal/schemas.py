@@ -1,8 +1,7 @@
-"""The catalogue in the database: event types with their numbered schemas, and which tenants take no others.
+"""Store versioned event schemas and each tenant's strict-schema setting.
 
-Owns every write to them. What is a schema, and what fits one, is decided above. Invariant: a version that was written
-never changes; a change that validation depends on bumps the schemas version in its own transaction, so no append can be
-made by a catalogue older than a change that was answered.
+A stored version never changes. A change that affects validation increments the schemas version in the same transaction.
+Once the change is confirmed, no event can be appended with an older catalog.
 """
 
 from __future__ import annotations
@@ -23,13 +22,15 @@ from relay.store.db.database import Database
 from relay.store.db.errors import CatalogueFull
 
 MOST_SCHEMAS = 10_000
-"""How many a tenant may have, over all types and versions: every gateway keeps the list of them."""
+"""Maximum number of schemas per tenant, across all types and versions. Every gateway keeps the list in memory."""
 
 
 @dataclass(frozen=True, slots=True)
 class Catalogue:
-    """Which schemas there are, of one moment: `version` names it, `numbers` maps tenant and type to its versions in
-    ascending order, `strict` are the tenants that take no type without a schema.
+    """The schemas that exist at one `version` of the catalog.
+
+    `numbers` maps (tenant, type) to ascending schema versions. `strict` holds the tenants that reject types without a
+    schema.
     """
 
     version: int
@@ -39,7 +40,7 @@ class Catalogue:
 
 @dataclass(frozen=True, slots=True)
 class StoredSchema:
-    """A schema as it was given."""
+    """A schema exactly as it was submitted."""
 
     text: bytes
     created_at: datetime
@@ -47,7 +48,7 @@ class StoredSchema:
 
 @dataclass(frozen=True, slots=True)
 class ListedSchema:
-    """A schema in a list, without itself: its size in bytes and their SHA-256."""
+    """A schema's metadata. `size` is in bytes."""
 
     name: SchemaName
     size: int
@@ -57,7 +58,7 @@ class ListedSchema:
 
 @dataclass(frozen=True, slots=True)
 class EventType:
-    """A type that has schemas; the last of its versions is the one that counts unless a sender names another."""
+    """An event type and its schema versions. The last version applies unless the sender selects another."""
 
     type: str
     numbers: tuple[int, ...]
@@ -65,27 +66,27 @@ class EventType:
 
 @dataclass(frozen=True, slots=True)
 class Put:
-    """What is stored under a name after a put, and whether this put has stored it."""
+    """The schema stored under a name, and whether this call created it."""
 
     stored: StoredSchema
     is_new: bool
 
 
 class Schemas:
-    """The schemas of one database."""
+    """Storage for event schemas."""
 
     def __init__(self, database: Database, author: Author | None = None) -> None:
         self._database = database
         self._author = author
 
     def by(self, author: Author) -> Schemas:
-        """The same ones, whose changes are entered into the audit as that author's."""
+        """Return a copy that attributes its changes to `author` in the audit log."""
         return Schemas(self._database, author)
 
     async def put(self, tenant: str, name: SchemaName, text: bytes) -> Put:
-        """Store a schema, unless there is one of that name: that is answered, whatever it is.
+        """Store a schema. If the name exists, return the existing schema even if it differs.
 
-        Raises `CatalogueFull` and `NoSuchTenant`.
+        Raise `CatalogueFull` or `NoSuchTenant` on failure.
         """
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
@@ -101,11 +102,11 @@ class Schemas:
                 return Put(StoredSchema(text, created_at), is_new=True)
             row = await connection.fetchrow(statements.text("read_schema"), tenant, name.type, name.number)
         if row is None:
-            raise CatalogueFull(f"there are {MOST_SCHEMAS:,} schemas already, which is as many as a tenant may have")
+            raise CatalogueFull(f"the tenant has reached the limit of {MOST_SCHEMAS:,} schemas")
         return Put(StoredSchema(row["schema"], row["created_at"]), is_new=False)
 
     async def read(self, tenant: str, name: SchemaName) -> StoredSchema | None:
-        """A schema as it was given, None if there is none of that name."""
+        """Return a schema, or None if it does not exist."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("read_schema"), tenant, name.type, name.number)
         return StoredSchema(row["schema"], row["created_at"]) if row else None
@@ -113,7 +114,7 @@ class Schemas:
     async def page(
         self, tenant: str, *, after: SchemaName, event_type: str | None = None, limit: int
     ) -> list[ListedSchema]:
-        """The tenant's schemas behind a name, by type and version, of one type or of all."""
+        """List the tenant's schemas after `after`, ordered by type and version."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(
                 statements.text("list_schemas"), tenant, after.type, after.number, event_type, limit
@@ -124,13 +125,13 @@ class Schemas:
         ]
 
     async def event_types(self, tenant: str, *, after: str, limit: int) -> list[EventType]:
-        """The tenant's types with schemas that come behind that one."""
+        """List the tenant's event types that have schemas, starting after `after`."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("list_event_types"), tenant, after, limit)
         return [EventType(row["type"], tuple(row["versions"])) for row in rows]
 
     async def set_strict(self, tenant: str, *, strict: bool) -> None:
-        """Say whether the tenant's events need a schema of their type; nothing if there is no such tenant."""
+        """Set whether the tenant's events require a schema. Do nothing if the tenant does not exist."""
         async with self._database.transaction() as connection:
             name = await connection.fetchval(statements.text("set_strict_schemas"), tenant, strict)
             if name is not None:
@@ -141,10 +142,10 @@ class Schemas:
                 )
 
     async def catalogue(self) -> Catalogue:
-        """Which schemas there are now."""
+        """Load the current catalog."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("load_catalogue"))
-        assert row is not None, "the first migration writes the versions row"
+        assert row is not None, "the first migration creates the versions row"
         types = _TYPES.decode(row["types"] or "[]")
         return Catalogue(
             row["schemas"],
@@ -153,10 +154,10 @@ class Schemas:
         )
 
     async def look_before_refusing(self, tenant: str, source: str, key: str | None) -> tuple[int, bool]:
-        """The catalogue's version now, and whether the source had a request of that name taken."""
+        """Return the current catalog version and whether the source has already used this idempotency key."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("look_before_refusing"), tenant, source, key)
-        assert row is not None, "the first migration writes the versions row"
+        assert row is not None, "the first migration creates the versions row"
         return row["schemas"], row["taken"]
 
 

@@ -1,9 +1,9 @@
--- The catalogue of event types and their schemas.
+-- Event types and their schemas.
 
 -- name: insert_schema
 -- parameters: tenant, type, version, schema, most
 -- index: schemas_pkey
--- Nothing where that version is there already, or the tenant has so many.
+-- Return no row if the version exists or the tenant has reached the limit.
 insert into schemas (tenant, type, version, schema)
 select $1, $2, $3, $4 where (select count(*) from schemas s where s.tenant = $1) < $5::integer
 on conflict (tenant, type, version) do nothing
@@ -12,7 +12,7 @@ returning created_at;
 -- name: bump_schemas
 -- parameters:
 -- index: versions_pkey
--- Every gateway's snapshot is stale from the commit of this transaction on.
+-- Invalidate every gateway's snapshot at commit.
 update versions set schemas = schemas + 1;
 
 -- name: read_schema
@@ -44,7 +44,7 @@ returning t.name;
 -- name: load_catalogue
 -- parameters:
 -- index: versions_pkey
--- One statement, so that all of it is of one moment.
+-- Use one statement so that all parts come from the same snapshot.
 select v.schemas,
        (select jsonb_agg(t.id) from tenants t where t.strict_schemas)::text as strict,
        (select jsonb_agg(jsonb_build_array(s.tenant, s.type, s.versions))
@@ -55,8 +55,8 @@ from versions v;
 -- name: look_before_refusing
 -- parameters: tenant, source, key (null: none)
 -- index: idempotency_keys_pkey
--- Whether the catalogue has changed, and whether a request of that name was taken. A name that is about to expire counts
--- as none, since the append must find it still there.
+-- Return the catalog version and whether the idempotency key is in use. A key that is about to expire counts as unused,
+-- because it must still exist when the append runs.
 select v.schemas,
        exists (select from idempotency_keys k
                where k.tenant = $1 and k.source = $2 and k.key = $3

@@ -1,8 +1,8 @@
-"""The journal followed by its positions: what came in since a place, and what became of it.
+"""Follow the journal by position and report the status of its events.
 
-Owns the reading. Positions are gapless and in the order of commits, so whoever goes on behind the last one that he was
-told misses nothing and is told nothing twice, in whichever process he asks. Invariants: an event is told once it is on
-the quorum, and none that is void; a place that is answered has nothing unseen below it.
+Positions are gapless and in commit order, so a reader that resumes from its last position gets no gaps or duplicates,
+whichever process it asks. An event is reported only after it reaches the quorum, and void events are never reported. No
+new event can appear below a returned position.
 """
 
 from __future__ import annotations
@@ -20,15 +20,15 @@ from relay.store.db.database import Database
 from relay.store.replication.barrier import Barrier
 
 MOST_BACK = 10_000
-"""How many positions are looked back at most, other tenants' of the same partition among them."""
+"""Maximum number of positions scanned, including those of other tenants in the same partition."""
 
 MOST_EVENTS = 500
-"""How many events one look tells of; the rest is counted."""
+"""Maximum number of events returned per poll. The rest are only counted."""
 
 
 @dataclass(frozen=True, slots=True)
 class Became:
-    """What became of an event so far. `trouble` is one consumer that has not acked it, and why."""
+    """An event's delivery progress. `trouble` names one failing endpoint and its error."""
 
     expected: int
     acked: int
@@ -44,7 +44,7 @@ class Became:
 
 @dataclass(frozen=True, slots=True)
 class Arrival:
-    """An event that came in. `is_for_consumer`: for the one that the look named; true where it named none."""
+    """An event in the journal. `is_for_consumer` is true if it matches the endpoint filter or there is no filter."""
 
     number: int
     receipt_id: UUID
@@ -57,8 +57,11 @@ class Arrival:
 
 @dataclass(frozen=True, slots=True)
 class Followed:
-    """A look: `place` is where the next one goes on. `arrivals` are the newest, in their order; `came` counts all, as
-    far back as was looked."""
+    """The result of one poll.
+
+    `position` is the cursor for the next poll. `arrivals` holds the newest events in order, and `total` counts all new
+    events in the scanned range.
+    """
 
     place: JournalPosition
     came: int
@@ -66,7 +69,7 @@ class Followed:
 
 
 class Tail:
-    """The end of one database's journal. Everything here raises `StoreUnavailable`."""
+    """A reader for the end of the journal. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, database: Database, barrier: Barrier) -> None:
         self._database = database
@@ -75,7 +78,7 @@ class Tail:
     async def follow(
         self, tenant: str, after: int, *, from_day: date, most: int = MOST_EVENTS, consumer: str | None = None
     ) -> Followed | None:
-        """What came in behind a number, of the days from that one on. None while it cannot be known to stay."""
+        """Return the events after position `after`, from `from_day` on. Return None until the quorum confirms them."""
         timeline = self._barrier.timeline
         async with self._database.connection() as connection:
             rows = await connection.fetch(
@@ -86,17 +89,17 @@ class Tail:
         return await self._confirmed(_followed(rows), after, timeline)
 
     async def at(self, tenant: str, numbers: Collection[int], *, from_day: date) -> list[Arrival]:
-        """The tenant's events at these numbers, which were told before, of the days from that one on."""
+        """Return the tenant's events at previously reported positions, from `from_day` on."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("events_at"), tenant, list(numbers), from_day)
         return [_arrival(row) for row in rows]
 
     async def became(self, tenant: str, receipts: Collection[UUID]) -> dict[UUID, Became]:
-        """What became of these events so far. Left out are those that are void, pruned, or not the tenant's."""
+        """Return each event's status, omitting void and pruned events and those of other tenants."""
         return {row["id"]: _became(row) for row in await self._about("sum_up_receipts", tenant, receipts)}
 
     async def gates(self, tenant: str, receipts: Collection[UUID]) -> dict[UUID, set[str]]:
-        """The gates at which the first 100 pending deliveries of each of these events wait, `paused` among them."""
+        """Return the limits, including `paused`, that block the first 100 pending deliveries of each event."""
         found: dict[UUID, set[str]] = {each: set() for each in receipts}
         for row in await self._about("gates_of_receipts", tenant, receipts):
             found[row["receipt_id"]].add(row["gate"])
@@ -113,7 +116,7 @@ class Tail:
             return found
         if self._barrier.missing is not None or not await self._barrier.confirmed(timeline):
             return None
-        # one that became void before the proof came is void for good; now no other can
+        # An event may have been voided before the confirmation arrived. None can be voided after it.
         told = [each.receipt_id for each in found.arrivals]
         async with self._database.connection() as connection:
             void = {row[0] for row in await connection.fetch(statements.text("void_among"), told)}

@@ -1,17 +1,19 @@
--- The journal as somebody watches it who follows one tenant's events by their positions.
+-- Follow one tenant's events by journal position.
 
 -- name: follow_journal
 -- parameters: tenant, after number, from day, so many positions back at most, so many events at most, consumer or null
 -- index: tenants_pkey, journal_partition_number_day_key, journal_pkey, receipts_pkey or receipts_page, endpoints_every_name, deliveries_of_endpoint or deliveries_pkey
--- A head moves in the transaction that writes its positions and stays locked until that commits, so whoever sees a head
--- sees every position below it: what comes later has a higher one. Answers the tenant's newest events behind a number
--- (`came`: how many there are), and where there are none, one row with the head alone. Void events are told as such:
--- they count as nothing. Deliveries are looked at for a consumer alone, by their receipt's first and last possible id.
+-- Return the tenant's newest events after a position, with their total in `came`, or one row with only the head if
+-- there are none. Void events are flagged so that the caller can skip them. Deliveries are read only for an endpoint
+-- filter.
+--
+-- An append locks the partition's head until it commits, so a reader that sees a head also sees every position below
+-- it.
 with place as materialized (
     select t.partition, h.next_number - 1 as head
     from tenants t join journal_heads h on h.partition = t.partition where t.id = $1
 ), came as materialized (
-    -- a comparison of rows begins a scan, but ends none within a partition: the limit does, positions being gapless
+    -- The row comparison starts the scan but cannot end it. The limit does, because positions are gapless.
     select j.day, j.receipt_id, count(*) over () as came
     from place p cross join lateral (
         select j0.day, j0.receipt_id, j0.tenant, j0.number from journal j0
@@ -46,7 +48,7 @@ order by s.number;
 -- name: events_at
 -- parameters: tenant, numbers bigint[], from day
 -- index: tenants_pkey, journal_partition_number_day_key
--- Asked for as the first from a position on, which leaves the planner only the index that is meant.
+-- Selecting the first row at or after each position forces the planner to use the intended index.
 select j.receipt_id as id, j.number, j.type, j.source, j.received_at, octet_length(j.payload) as bytes,
        true as is_for_consumer
 from tenants t cross join unnest($2::bigint[]) as w (number)
@@ -60,7 +62,7 @@ where t.id = $1 and j.tenant = $1 and j.number = w.number;
 -- name: sum_up_receipts
 -- parameters: tenant, receipts uuid[]
 -- index: receipts_pkey or receipts_page, deliveries_owed or deliveries_pkey, endpoints_pkey
--- What became of each so far. Of a closed one no delivery is read, and of an open one a single consumer's name.
+-- Summarize each receipt's progress. Read deliveries only for open receipts, and only one endpoint name for each.
 select r.id, r.expected, r.acked, r.discarded, r.reason::text as reason, r.outcome::text as outcome,
        d.dead, d.received, d.retrying, d.next_at,
        (select (select e.name from endpoints e where e.id = t.endpoint_id)
@@ -88,8 +90,8 @@ cross join lateral (
 -- name: gates_of_receipts
 -- parameters: tenant, receipts uuid[]
 -- index: deliveries_pkey
--- The gates at which something of each waits, as a delivery's `waiting_for` has it. Each lane is asked once, through one
--- of its deliveries, however many of the receipts wait in it. A hundred of each that wait stand for the rest.
+-- Return the limits that block each receipt, as in a delivery's `waiting_for`. Sample up to 100 pending deliveries per
+-- receipt, and check each endpoint once.
 with lane as materialized (
     select d.endpoint_id, (array_agg(d.id))[1] as delivery, array_agg(w.id) as receipts, array_agg(d.due_at) as dues
     from unnest($2::uuid[]) as w (id)
@@ -116,5 +118,5 @@ where g.gate is not null and (g.until is null or g.until > w.due_at);
 -- name: void_among
 -- parameters: receipts uuid[]
 -- index: receipts_pkey
--- Each was found under its tenant before.
+-- The caller has checked the receipts' tenant.
 select r.id from receipts r where r.id = any ($1::uuid[]) and r.void_at is not null;

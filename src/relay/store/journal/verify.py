@@ -1,8 +1,7 @@
-"""What `relay verify` asks of the database: how far the journal goes, and whether a stretch of it is right.
+"""Run the database queries for `relay verify`.
 
-Owns the reading of rows into faults and sums. Where the walk goes, and what a fault that is seen means, are decided
-above. Invariants: each question is one statement, so it sees one moment and holds no snapshot longer than it takes; it
-looks at no more than the stretch that it is given; and nothing is written but what a verification that is over found.
+Each check is one statement over a bounded range, so it sees a consistent snapshot and holds it only briefly. The only
+write is the result of a completed verification.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from relay.store.db import statements
 from relay.store.db.database import Database
 
 MOST_STRAYS = 1_000
-"""How many strays of a partition or a day are looked at; what there is beyond them is as wrong as they are."""
+"""Maximum number of out-of-range rows reported per partition or day."""
 
 _OF_DELIVERIES = {
     FaultKind.DELIVERY_WITHOUT_RECEIPT,
@@ -35,9 +34,9 @@ _OF_DELIVERIES = {
 
 @dataclass(frozen=True, slots=True)
 class Extent:
-    """How far the journal went at one moment: each partition's next number, and the last id, None without any.
+    """The journal's size at one time: each partition's next number, and the highest id (None if empty).
 
-    `positions` is how many a walk meets: those that were given, without the pruned ones.
+    `positions` counts the assigned positions that have not been pruned.
     """
 
     next_numbers: dict[int, int]
@@ -47,7 +46,7 @@ class Extent:
 
 @dataclass(frozen=True, slots=True)
 class Positions:
-    """A stretch of one partition, up to before `below`: how many events there are, and what is missing between them."""
+    """The result of checking one partition's positions up to `below` (exclusive)."""
 
     below: int
     events: int
@@ -59,14 +58,14 @@ class Positions:
 
 @dataclass(frozen=True, slots=True)
 class Strays:
-    """What lies where it cannot be met on the way."""
+    """Rows that lie outside the ranges covered by the normal scan."""
 
     faults: tuple[Fault, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Records:
-    """What lies in a stretch of ids, and what is wrong with it."""
+    """The totals and inconsistencies in a range of ids."""
 
     tally: Tally
     faults: tuple[Fault, ...]
@@ -74,7 +73,7 @@ class Records:
 
 @dataclass(frozen=True, slots=True)
 class KeyPlace:
-    """Where a walk over the idempotency keys stands."""
+    """A position in the scan of idempotency keys."""
 
     tenant: str = ""
     source: str = ""
@@ -83,37 +82,36 @@ class KeyPlace:
 
 @dataclass(frozen=True, slots=True)
 class Keys:
-    """What is wrong with some idempotency keys, and where the walk goes on; None: it is over."""
+    """The result of checking a window of idempotency keys. `after` is the next cursor, or None at the end."""
 
     after: KeyPlace | None
     faults: tuple[Fault, ...]
 
 
 class Verifying:
-    """Questions to one database. All raise `StoreUnavailable`."""
+    """Journal consistency checks. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     async def extent(self) -> Extent:
-        """How far the journal goes now.
+        """Return the journal's current size.
 
-        Every number below a partition's next one is settled: an append holds the partition's head from taking its
-        numbers to its commit, so whoever took a lower one has committed, or its numbers were given anew. A number that
-        is missing there will not come any more.
+        Every number below a partition's next number is final, because an append locks the partition's head until it
+        commits or rolls back. A number that is missing there will never appear.
         """
         row = await self._row("measure_extent")
         heads = dict(zip(row["partitions"], row["next_numbers"], strict=True))
         return Extent(heads, row["last_id"], max(sum(heads.values()) - len(heads) - row["pruned"], 0))
 
     async def strays(self) -> Strays:
-        """Positions that no partition's head has given."""
+        """Find positions that no partition head has assigned."""
         rows = await self._rows("stray_positions", MOST_STRAYS)
         positions = (JournalPosition(row["partition"], row["number"]) for row in rows)
         return Strays(tuple(Fault(FaultKind.STRAY_POSITION, str(position)) for position in positions))
 
     async def positions(self, partition: int, start: int, below: int, window: int) -> Positions:
-        """The next `window` events of a partition from a number on, below another; and the numbers between them."""
+        """Check the next `window` positions of a partition, from `start` up to `below` (exclusive)."""
         row = await self._row("walk_positions", partition, start, below, window)
         missing = list(zip(row["missing_firsts"], row["missing_lasts"], strict=True))
         risen = list(zip(row["risen_firsts"], row["risen_lasts"], strict=True))
@@ -137,7 +135,7 @@ class Verifying:
         )
 
     async def next_day(self, day: date) -> date | None:
-        """The first day from this one on that has anything in it, None if there is none."""
+        """Return the first day on or after `day` that has any rows, or None."""
         row = await self._row("next_records", ids.first_of(day), day)
         found = [ids.day_of(each) for each in (row["receipt"], row["delivery"]) if each is not None]
         if row["day"] is not None:
@@ -145,23 +143,26 @@ class Verifying:
         return min(found, default=None)
 
     async def events_of_other_days(self, day: date) -> Strays:
-        """Events that lie in a day although their ids say another one."""
+        """Find events stored under `day` whose ids belong to another day."""
         rows = await self._rows("events_of_other_days", day, ids.first_of(day), ids.last_of(day), MOST_STRAYS)
         return Strays(tuple(_fault(FaultKind.WRONG_DAY, row["receipt_id"]) for row in rows))
 
     async def end_of_window(self, day: date, first: UUID, last: UUID, window: int) -> UUID:
-        """The last id of a stretch that has about `window` rows of each table, and whole families of ids; or `last`."""
+        """Return the last id, at most `last`, of a range with about `window` rows per table.
+
+        The range never separates a receipt from its deliveries.
+        """
         row = await self._row("end_of_window", first, last, day, window)
         beyond: UUID | None = row[0]
         if beyond is None:
             return last
         start = ids.delivery_range(beyond)[0]
-        if start <= first:  # one family is more than the window
+        if start <= first:  # One receipt has more deliveries than the window.
             return min(ids.delivery_range(first)[1], last)
         return UUID(int=start.int - 1)
 
     async def records(self, day: date, first: UUID, last: UUID) -> Records:
-        """Everything of one day whose ids lie between these, compared."""
+        """Cross-check one day's events, receipts and deliveries in an id range."""
         row = await self._row("examine_records", first, last, day)
         faults = (
             _fault(FaultKind(kind), identity, deliveries)
@@ -182,7 +183,7 @@ class Verifying:
         )
 
     async def keys(self, after: KeyPlace, window: int) -> Keys:
-        """The next `window` idempotency keys behind a place."""
+        """Check the next `window` idempotency keys after the cursor."""
         row = await self._row("examine_keys", after.tenant, after.source, after.key, window)
         named = zip(row["tenants"], row["sources"], row["keys"], strict=True)
         faults = tuple(Fault(FaultKind.KEY_WITHOUT_EVENT, " ".join(parts)) for parts in named)
@@ -191,7 +192,7 @@ class Verifying:
         return Keys(KeyPlace(row["last_tenant"], row["last_source"], row["last_key"]), faults)
 
     async def keep(self, verification: Verification) -> None:
-        """Write down what a verification that is over found, for the gauge."""
+        """Store the result of a completed verification for the metrics."""
         async with self._database.connection() as connection:
             await connection.execute(
                 statements.text("keep_verification"),

@@ -1,11 +1,10 @@
--- What `relay verify` reads. Each statement is one snapshot of whatever it compares: an append, an outcome or a re-drive
--- is one transaction, so it shows whole or not at all, and nothing here can catch it half done. Nothing here writes but the
--- last, and nothing reads more than the rows that it is told to.
+-- Queries for `relay verify`. Appends, outcomes and re-drives are each one transaction, and each check is one
+-- statement, so no check sees a partial change. Every read is bounded, and only the last statement writes.
 
 -- name: measure_extent
 -- parameters:
 -- index: journal_heads_pkey, receipts_pkey, deliveries_pkey, journal_pkey
--- How far a walk goes: the heads of the partitions, and the last id that there is, null if there is none.
+-- Return the partition heads and the highest id, which is null if there are no rows.
 select array(select h.partition::integer from journal_heads h order by h.partition) as partitions,
        array(select h.next_number from journal_heads h order by h.partition) as next_numbers,
        greatest((select r.id from receipts r order by r.id desc limit 1),
@@ -16,8 +15,8 @@ select array(select h.partition::integer from journal_heads h order by h.partiti
 -- name: stray_positions
 -- parameters: most of each partition
 -- index: journal_partition_number_day_key
--- Positions that the head of their partition has not given: at or past its next number, below 1, or of no partition.
--- Heads and rows are of one moment, so an append that is under way has both or neither.
+-- Find positions that were never assigned: at or above the head, below 1, or in an invalid partition. Heads and rows
+-- come from one snapshot, so an append in progress cannot cause a false report.
 select s.partition::integer as partition, s.number
 from (select p::smallint as partition, coalesce(h.next_number, 1) as next_number
       from generate_series(0, 15) as p left join journal_heads h on h.partition = p) head
@@ -36,8 +35,8 @@ union all
 -- name: walk_positions
 -- parameters: partition, from number, below number, window
 -- index: journal_partition_number_day_key
--- The next so many positions, all of the last number: what is missing between them and was not pruned, what is there
--- although it was pruned, what is there twice. `below` is where the walk goes on.
+-- Check the next window of positions, including ties on the last number. Report those that are missing but not pruned,
+-- present although pruned, or duplicated. The next scan starts at `below`.
 with seen as materialized (
     select j.number from journal j
     where j.partition = $1::smallint and j.number >= $2::bigint and j.number < $3::bigint
@@ -78,7 +77,7 @@ from stretch s;
 -- name: next_records
 -- parameters: from id, from day
 -- index: receipts_pkey, deliveries_pkey, journal_pkey
--- Where the next day with anything in it begins: the first id of each table from there on, and the first day of the journal.
+-- Return the first receipt id, delivery id and journal day at or after the given ones.
 select (select r.id from receipts r where r.id >= $1 order by r.id limit 1) as receipt,
        (select d.id from deliveries d where d.id >= $1 order by d.id limit 1) as delivery,
        (select j.day from journal j where j.day >= $2 order by j.day, j.receipt_id limit 1) as day;
@@ -86,7 +85,7 @@ select (select r.id from receipts r where r.id >= $1 order by r.id limit 1) as r
 -- name: events_of_other_days
 -- parameters: journal day, first id, last id, most
 -- index: journal_pkey
--- Events of that day whose ids say another one.
+-- Find events stored under the day whose ids belong to another day.
 (select j.receipt_id from journal j where j.day = $1 and j.receipt_id < $2 order by j.receipt_id limit $4)
 union all
 (select j.receipt_id from journal j where j.day = $1 and j.receipt_id > $3 order by j.receipt_id limit $4);
@@ -94,7 +93,7 @@ union all
 -- name: end_of_window
 -- parameters: first id, last id, journal day, window
 -- index: receipts_pkey, deliveries_pkey, journal_pkey
--- The first id that is more than so many rows of a table away, null if there is none up to the last.
+-- Return the first id that is more than `window` rows away in any table, or null if the range has none.
 select least(
     (select r.id from receipts r where r.id between $1 and $2 order by r.id offset $4::bigint limit 1),
     (select d.id from deliveries d where d.id between $1 and $2 order by d.id offset $4::bigint limit 1),
@@ -104,10 +103,10 @@ select least(
 -- name: examine_records
 -- parameters: first id, last id, journal day
 -- index: journal_pkey, receipts_pkey, deliveries_pkey, endpoints_pkey or endpoints_every_name
--- Everything whose ids lie in a stretch of one day, compared: events, receipts and deliveries. A delivery shares its first
--- 96 bits with its receipt, and a stretch never cuts through these. All of it is full joins, which are made by hashing or
--- merging whatever the planner believes. Answers what there is, and of each fault its kind, whose it is, and how many
--- deliveries it leaves unaccounted for.
+-- Cross-check the events, receipts and deliveries in one day's id range. A delivery id shares its first 96 bits with
+-- its receipt id, and a range never splits them. Full joins force hash or merge joins regardless of the planner's
+-- estimates. Return totals and, for each inconsistency, its kind, its id and the number of deliveries it leaves
+-- unaccounted for.
 with event as materialized (
     select j.receipt_id as id, j.tenant, j.event_id, j.type, sha256(j.payload) = j.payload_sha256 as intact
     from journal j where j.day = $3 and j.receipt_id between $1 and $2
@@ -126,7 +125,7 @@ with event as materialized (
 ), delivery as materialized (
     select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.status, d.discarded_at is not null as discarded,
            substr(uuid_send(d.id), 1, 12) <> substr(uuid_send(d.receipt_id), 1, 12) as misplaced,
-           -- a dead letter whose ack came keeps the instant of its burial, which its receipt tells
+           -- A dead letter that is acknowledged later keeps its dead_at, which the receipt shows.
            (d.lease_token is null) <> (d.lease_until is null) or d.status = 'dead' and d.dead_at is null
                or d.dead_at is not null and d.status not in ('dead', 'delivered') or not isfinite(d.due_at) or d.attempts < 0 or d.generation_attempts not between 0 and d.attempts
                as impossible
@@ -156,7 +155,7 @@ with event as materialized (
            coalesce(f.dead, 0) as dead, coalesce(f.discarded, 0) as given_up,
            s.has_event and s.has_receipt and not s.void and s.expected = coalesce(f.made, 0) as complete,
            greatest(s.expected, 1) as wanted,
-           -- how many of its deliveries are done with; an event that is owed to nobody has its one dead letter instead
+           -- Count finished deliveries. An unrouted event counts its single dead letter instead.
            coalesce(f.delivered, 0) + case when s.expected = 0 then s.discarded else coalesce(f.discarded, 0) end as settled
     from story s full join fan_out f on f.receipt_id = s.id
 ), pruned as (
@@ -218,8 +217,8 @@ cross join (
 -- name: examine_keys
 -- parameters: after tenant, after source, after key, window
 -- index: idempotency_keys_pkey, journal_pkey
--- The next so many idempotency keys, and those of them that are not over and whose event is not there under their tenant
--- and source. `last_*` is where the walk goes on, null when it is over.
+-- Scan the next window of idempotency keys. Return the unexpired ones whose event is missing or has a different tenant
+-- or source. `last_*` is the next cursor, or null at the end.
 with seen as materialized (
     select k.tenant, k.source, k.key, k.receipt_id, k.journal_day, k.expires_at > now() as living
     from idempotency_keys k

@@ -1,6 +1,6 @@
-"""What processes tell each other through the database: heartbeats, the reporting lock, the queue's depth.
+"""Record heartbeats, check database health, measure the queue and create partitions.
 
-Owns the housekeeping statements. Invariant: at most one process at a time holds the reporting lock.
+At most one process at a time holds the reporting lock and measures the queue.
 """
 
 from __future__ import annotations
@@ -30,28 +30,29 @@ GATEWAY = "gateway"
 _REPORTING_LOCK = 0x52454C42
 
 REPORTING_EVERY_SECONDS = 5.0
-"""How often the lock's holder measures."""
+"""Interval between queue measurements."""
 
 MEASURING_SECONDS = 30.0
-"""How long each of its statements may take, whatever the pool's bound is: they count, so they grow with the queue."""
+"""Timeout for each measurement query. It overrides the pool's timeout because counts grow with the queue."""
 
 SILENT_REPORTER_SECONDS = REPORTING_EVERY_SECONDS + MEASURING_SECONDS + 5.0
-"""After how long without a word the server ends the holder's session, which gives the lock to another one. A holder
-whose link has died has given up by then, so that never two of them report; one that stands still answers no scrape."""
+"""Idle time after which the server ends the reporter's session and frees the lock. A disconnected reporter has timed
+out by then, and a stalled one serves no metrics, so two processes never report at once.
+"""
 
 PRESENT_SECONDS = 30.0
-"""A process that has reported within so many seconds, twice the longest time between two reports, is there."""
+"""A process counts as running if its last heartbeat is this recent. This is twice the longest heartbeat interval."""
 
 FORGOTTEN_AFTER_SECONDS = 3600.0
-"""A process that has not reported for so long is forgotten."""
+"""Heartbeats older than this are deleted."""
 
 MOST_HEARTBEATS = 100
-"""How many processes are told of."""
+"""Maximum number of processes listed."""
 
 
 @dataclass(frozen=True, slots=True)
 class ConnectionsAllowed:
-    """How many connections may be open at once, by everybody together, and the name of the narrowest limit."""
+    """The lowest applicable connection limit and its name."""
 
     connections: int
     limit: str
@@ -59,7 +60,7 @@ class ConnectionsAllowed:
 
 @dataclass(frozen=True, slots=True)
 class Log:
-    """How many bytes of log a server has written so far, and how many transactions that wrote something."""
+    """The total WAL bytes and write transactions of a server."""
 
     bytes: int
     transactions: int
@@ -67,8 +68,10 @@ class Log:
 
 @dataclass(frozen=True, slots=True)
 class Promises:
-    """How long what is owed may be under way before only its gate or a person can help it: the installation's retry
-    window, where an endpoint has no other, and the time for an explicit ack, both in seconds."""
+    """The default retry window and the explicit-ack deadline, in seconds.
+
+    A delivery past these deadlines no longer counts toward the oldest open receipt.
+    """
 
     retry_window_seconds: float = DEFAULT.window_seconds
     ack_seconds: float = 300.0
@@ -77,24 +80,27 @@ class Promises:
 DEFAULT_PROMISES = Promises()
 
 _PROBE_KILOBYTES = 1000
-"""What is written to see whether there is room: the work of some milliseconds, and more than tables grow by at once."""
+"""Size of the disk space probe. It takes a few milliseconds and exceeds the amount by which a table grows at once."""
 
 
 LANES_AT_ONCE = 20_000
-"""How many lanes one look for late deliveries steps through: a fifth of a second of the server."""
+"""Number of endpoints per lag query, which takes about 200 ms on the server."""
 
 
 @dataclass(frozen=True, slots=True)
 class LateLook:
-    """Seconds by which the earliest delivery of some lanes is late, None if none of those is open; and behind which
-    lane to go on, None if these were the last."""
+    """The worst delivery lag in a range of endpoints.
+
+    `late` is in seconds, or None if none of them can receive deliveries. `resume_after` is None after the last
+    endpoint.
+    """
 
     late: float | None
     go_on_behind: UUID | None
 
 
 class Reporting:
-    """The right to measure the queue for all, on the connection that holds the lock."""
+    """Queue measurements on the connection that holds the reporting lock."""
 
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
@@ -103,11 +109,11 @@ class Reporting:
         connection.add_termination_listener(lambda _: self._lost.set())
 
     async def lost(self) -> None:
-        """Return when the session has ended, and the lock with it."""
+        """Wait until the session ends and the lock is lost."""
         await self._lost.wait()
 
     async def measure(self, promises: Promises = DEFAULT_PROMISES) -> QueueMeasured:
-        """The queue as it is now."""
+        """Measure the queue."""
         connection, bound = self._connection, MEASURING_SECONDS
         row = await connection.fetchrow(
             statements.text("measure_queue"),
@@ -119,7 +125,7 @@ class Reporting:
         late = await _lateness(connection, bound)
         dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=bound)
         breakers = await connection.fetch(statements.text("open_breakers"), timeout=bound)
-        assert row is not None, "an aggregate answers one row"
+        assert row is not None, "an aggregate returns one row"
         ages = json.loads(row["oldest_owed_ages"] or "{}")
         self._oldest_open = {tenant: max(age, 0.0) for tenant, age in ages.items()}
         return QueueMeasured(
@@ -127,7 +133,7 @@ class Reporting:
             in_flight=row["in_flight"],
             leases_expired=row["leases_expired"],
             dead=row["dead"],
-            # nothing open is late where every lane with something pending is paused, disabled or removed
+            # The lag is zero if every endpoint with a backlog is paused, disabled or removed.
             oldest_pending_age=max(late or 0.0, 0.0) if row["pending"] else math.nan,
             oldest_open_receipt_age=max(self._oldest_open.values(), default=0.0),
             dead_by_consumer=tuple((each[0], each[1]) for each in dead),
@@ -142,7 +148,7 @@ class Reporting:
         )
 
     async def keep_oldest_open(self) -> None:
-        """Keep, for each tenant that has any, how old its oldest open receipt was when that was measured last."""
+        """Store each tenant's oldest open receipt age from the last measurement."""
         oldest = self._oldest_open
         await self._connection.execute(
             statements.text("keep_oldest_open"), list(oldest), list(oldest.values()), timeout=MEASURING_SECONDS
@@ -151,7 +157,7 @@ class Reporting:
 
 @dataclass(frozen=True, slots=True)
 class Heartbeat:
-    """A process that has reported, and how many seconds ago it last did."""
+    """A process and the seconds since its last heartbeat."""
 
     process: UUID
     kind: str
@@ -159,20 +165,20 @@ class Heartbeat:
 
     @property
     def is_present(self) -> bool:
-        """Whether that was lately."""
+        """Whether the heartbeat is recent enough for the process to count as running."""
         return self.seconds < PRESENT_SECONDS
 
 
 class Health:
-    """Heartbeats and gauges of one database."""
+    """Heartbeats, health checks and statistics."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     async def writes(self) -> None:
-        """Return if the database answers and can write to its disk. Raises `CannotWrite`, `StoreUnavailable`.
+        """Check that the database can write to disk, leaving no data behind.
 
-        Nothing is left of what it writes.
+        Raise `CannotWrite` or `StoreUnavailable` if it cannot.
         """
         try:
             async with self._database.transaction() as connection:
@@ -181,84 +187,84 @@ class Health:
         except StoreUnavailable as fault:
             if not isinstance(fault.__cause__, asyncpg.ConfigurationLimitExceededError):
                 raise
-            return  # the operator has bounded temporary files, which says nothing about the disk
-        assert row is not None, "an aggregate answers one row"
+            return  # The probe hit `temp_file_limit`, which does not indicate a full disk.
+        assert row is not None, "an aggregate returns one row"
         if row["read_only"]:
-            raise CannotWrite("the database cannot write: it is read-only, as a standby is")
+            raise CannotWrite("the database cannot write: it is read-only or a standby")
 
     async def connections_allowed(self) -> ConnectionsAllowed:
-        """How many connections the server, the database and our role allow."""
+        """Return the lowest of the server, database and role connection limits."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("connections_allowed"))
-        assert row is not None, "who is connected has a role and a database"
+        assert row is not None, "a session has a role and a database"
         limits = [
-            ConnectionsAllowed(row["server"], "max_connections (less what it reserves)"),
-            ConnectionsAllowed(_unless_none(row["database"]), "connection limit of that database"),
-            ConnectionsAllowed(_unless_none(row["role"]), "connection limit of our role"),
+            ConnectionsAllowed(row["server"], "max_connections (minus reserved connections)"),
+            ConnectionsAllowed(_unless_none(row["database"]), "connection limit of the database"),
+            ConnectionsAllowed(_unless_none(row["role"]), "connection limit of the role"),
         ]
         return min(limits, key=lambda limit: limit.connections)
 
     async def identity(self) -> tuple[int, int]:
-        """What no two databases have in common: their cluster's number, which its standbys share, and their own."""
+        """Return the cluster's system identifier, which its standbys share, and the database's OID."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("tell_identity"))
-        assert row is not None, "who is connected has a database"
+        assert row is not None, "a session has a database"
         return row["cluster"], row["database"]
 
     async def log(self) -> Log:
-        """What the server has written. Raises `StoreUnavailable`."""
+        """Return the server's WAL totals. Can raise `StoreUnavailable`."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("tell_log"))
-            assert row is not None, "each server has a log"
+            assert row is not None, "the query always returns one row"
             return Log(row["bytes"], row["transactions"])
 
     async def beat(self, process: UUID, kind: str) -> datetime:
-        """Report that this process is there; answers the database's instant while it did."""
+        """Record a heartbeat and return the database's current time."""
         async with self._database.connection() as connection:
             instant: datetime = await connection.fetchval(statements.text("report_heartbeat"), process, kind)
             await connection.execute(statements.text("forget_heartbeats"), FORGOTTEN_AFTER_SECONDS)
         return instant
 
     async def present(self, kind: str) -> int:
-        """How many processes of that kind have lately reported."""
+        """Count the processes of this kind with a recent heartbeat."""
         async with self._database.connection() as connection:
             count: int = await connection.fetchval(statements.text("count_present"), kind, PRESENT_SECONDS)
         return count
 
     async def heartbeats(self) -> tuple[Heartbeat, ...]:
-        """The processes that reported within the last hour; of very many, some."""
+        """Return up to `MAX_HEARTBEATS` processes that sent a heartbeat in the last hour."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("list_heartbeats"), MOST_HEARTBEATS)
         return tuple(Heartbeat(*row) for row in rows)
 
     async def instant(self) -> datetime:
-        """The database's instant while it answers."""
+        """Return the database's current time."""
         async with self._database.connection() as connection:
             instant: datetime = await connection.fetchval(statements.text("tell_instant"))
         return instant
 
     async def seconds_since(self, kind: str) -> float | None:
-        """Seconds since a process of that kind last reported; None if none ever did."""
+        """Return the seconds since the last heartbeat of this kind, or None if there is none."""
         async with self._database.connection() as connection:
             seconds: float | None = await connection.fetchval(statements.text("last_heartbeat"), kind)
         return seconds
 
     async def look_for_late(self, after: UUID = FIRST_LANE) -> LateLook:
-        """How late the earliest delivery is of some thousand lanes with something pending behind that one."""
+        """Measure the delivery lag of the next `LAG_SCAN_SIZE` endpoints that have pending deliveries."""
         async with self._database.connection() as connection:
             return await _look_for_late(connection, after)
 
     async def owed(self) -> int:
-        """How many deliveries are pending or in flight."""
+        """Count the pending and in-flight deliveries."""
         async with self._database.connection() as connection:
             owed: int = await connection.fetchval(statements.text("count_owed"))
         return owed
 
     @asynccontextmanager
     async def reporting(self) -> AsyncIterator[Reporting | None]:
-        """Hold the reporting lock inside the block, or get None where another process holds it.
+        """Hold the reporting lock for the block. Yield None if another process holds it.
 
-        Raises `StoreUnavailable` when the block ends for a database that is away.
+        Raise `StoreUnavailable` if the database becomes unavailable.
         """
         async with self._database.kept_connection() as connection:
             held = await connection.fetchval(statements.text("try_reporting_lock"), _REPORTING_LOCK)
@@ -271,7 +277,7 @@ class Health:
                     )
                 yield Reporting(connection) if held else None
             except BaseException:
-                # the lock goes with the session, whatever state that is in
+                # Closing the session releases the lock, whatever state the session is in.
                 throw_away(connection)
                 raise
             if held:
@@ -279,10 +285,10 @@ class Health:
                 await connection.fetchval(statements.text("release_session_lock"))
 
     async def ensure_partitions(self, days_ahead: int) -> int:
-        """Make the day partitions from yesterday to so many days ahead; answers how many were made.
+        """Create daily partitions from yesterday to `days_ahead`, and return the number created.
 
-        One table per transaction, and one that somebody reads keeps no other from its days. Raises `StoreBusy` where
-        a lock was not to be had.
+        Each table has its own transaction, so a locked table does not block the others. Raise `StoreBusy` if a lock
+        could not be acquired.
         """
         made = 0
         busy: list[StoreBusy] = []
@@ -299,7 +305,7 @@ class Health:
 
 
 async def _lateness(connection: Connection, within: float) -> float | None:
-    """Of all lanes, each look `within` seconds."""
+    """Return the worst lag across all endpoints. `timeout` applies to each query."""
     found: list[float] = []
     after: UUID | None = FIRST_LANE
     while after is not None:
@@ -310,9 +316,8 @@ async def _lateness(connection: Connection, within: float) -> float | None:
 
 
 async def _look_for_late(connection: Connection, after: UUID, within: float | None = None) -> LateLook:
-    """One look, `within` seconds or the pool's own bound."""
     row = await connection.fetchrow(statements.text("measure_lateness"), after, LANES_AT_ONCE, timeout=within)
-    assert row is not None, "an aggregate answers one row"
+    assert row is not None, "an aggregate returns one row"
     return LateLook(row["late"], row["last"])
 
 

@@ -1,9 +1,8 @@
--- What the processes tell each other, and what the queue's gauges show.
+-- Heartbeats, health checks and queue metrics.
 
 -- name: report_heartbeat
 -- parameters: process uuid, kind text
 -- index: heartbeats_pkey
--- Answers the server's instant.
 insert into heartbeats (process, kind, reported_at) values ($1, $2, now())
 on conflict (process) do update set reported_at = now()
 returning clock_timestamp();
@@ -11,14 +10,13 @@ returning clock_timestamp();
 -- name: tell_instant
 -- parameters:
 -- index:
--- The server's clock, for whoever compares it with its own.
+-- Used to measure clock skew.
 select clock_timestamp();
 
 -- name: tell_log
 -- parameters:
 -- index:
--- How many bytes of log there have been, and how many transactions that wrote something: both are exact at once, which
--- the server's statistics are not.
+-- Return total WAL bytes and write transactions. Unlike the statistics views, these values do not lag.
 select (pg_current_wal_insert_lsn() - '0/0'::pg_lsn)::bigint as bytes,
        pg_snapshot_xmax(pg_current_snapshot())::text::bigint as transactions;
 
@@ -30,35 +28,33 @@ delete from heartbeats where reported_at < now() - $1 * interval '1 second';
 -- name: count_present
 -- parameters: kind text, present seconds double precision
 -- index:
--- How many processes of that kind have lately reported.
 select count(*) from heartbeats where kind = $1 and reported_at > now() - $2 * interval '1 second';
 
 -- name: list_heartbeats
 -- parameters: limit
 -- index:
--- The processes that have reported and are not forgotten, by kind, the latest first.
 select h.process, h.kind, extract(epoch from now() - h.reported_at)::double precision as seconds
 from heartbeats h order by h.kind, h.reported_at desc, h.process limit $1;
 
 -- name: last_heartbeat
 -- parameters: kind text
 -- index: heartbeats_pkey
--- Seconds since the last report of a process of that kind, null if there was none.
+-- Return the seconds since the last heartbeat of this kind, or null if there is none.
 select extract(epoch from now() - max(reported_at))::double precision from heartbeats where kind = $1;
 
 -- name: probe_writes
 -- parameters: so many thousand bytes
 -- index:
--- Whether the session may write at all, while it writes so much to disk: a sort that does not fit into `work_mem` (which
--- is to be set to its least) is spilled to a temporary file beside the tables, and is gone with the statement.
+-- Return whether the session is read-only, and test the disk with a sort that spills to a temporary file. The caller
+-- must set `work_mem` to its minimum. The file is deleted when the statement ends.
 select current_setting('transaction_read_only')::boolean as read_only, sum(length(filler)) as written
 from (select repeat('x', 1000) as filler from generate_series(1, $1::integer) n order by hashint4(n) offset 0) spilled;
 
 -- name: connections_allowed
 -- parameters:
 -- index:
--- What bounds the connections of this role to this database: the server's number less what it keeps for others, the
--- role's and the database's own (null without one). A superuser is bound by the first alone.
+-- Return the server's connection limit minus reserved connections, and the role and database limits (null if unset).
+-- Only the first applies to a superuser.
 select current_setting('max_connections')::integer - current_setting('superuser_reserved_connections')::integer
            - coalesce(current_setting('reserved_connections', true), '0')::integer as server,
        case when r.rolconnlimit >= 0 and not r.rolsuper then r.rolconnlimit end as role,
@@ -76,13 +72,13 @@ where d.datname = current_database();
 -- name: try_reporting_lock
 -- parameters: lock number
 -- index:
--- A session lock: one dispatcher holds it and reports the queue.
+-- One dispatcher holds this session lock and reports the queue metrics.
 select pg_try_advisory_lock($1);
 
 -- name: bound_reporter
 -- parameters: longest silence with its unit, longest statement with its unit
 -- index:
--- The server ends this session when it has said nothing for so long, and gives its locks back.
+-- Make the server end this session, and release its locks, if it stays idle too long.
 select set_config('idle_session_timeout', $1, false), set_config('statement_timeout', $2, false);
 
 -- name: unbind_reporter
@@ -93,27 +89,31 @@ select set_config(name, reset_val, false) from pg_settings where name in ('idle_
 -- name: release_session_lock
 -- parameters:
 -- index:
--- The one session lock that there is.
+-- A session holds at most one advisory lock.
 select pg_advisory_unlock_all();
 
 -- name: count_owed
 -- parameters:
 -- index: deliveries_pending, deliveries_leased
--- What is counted is a column that only the index meant has: another one has the status too, of all that was delivered.
+-- Count a column that only the intended index has. Another index also covers the status, but includes all delivered
+-- rows.
 select (select count(due_at) from deliveries where status = 'pending')
      + (select count(coalesce(lease_until, '-infinity')) from deliveries where status = 'in_flight');
 
 -- name: measure_queue
 -- parameters: retry window seconds, window seconds of the preset, ack seconds
 -- index: deliveries_pending, deliveries_leased, deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint or deliveries_dead_group, deliveries_of_endpoint, endpoints_pkey or endpoints_page or endpoints_name or endpoints_every_name, journal_pkey
--- For the gauges, beside measure_lateness. Each count reads an index alone, one status at a time, since `in ('pending',
--- 'in_flight')` would match no such index. The oldest event of a tenant that is owed something is the first of each of
--- its open lanes that is inside its retry window or, once it was received, its ack deadline: what waits in a lane that
--- a person has closed, or for a person, or for a lane that has been closed longer than it was to be retried, must not
--- page for ever. Of each lane the first thousand are looked at; more that are past their window there are only behind a
--- breaker, which has its own gauge. Lanes without anything are not looked at: those with something pending are stepped
--- through, some 25 µs each, and those with something in flight are found by it, unless there is so much that to ask
--- each endpoint is less work.
+-- Measure the queue for the gauges. Each count is an index-only scan for one status, because `in ('pending',
+-- 'in_flight')` would match no partial index.
+--
+-- A tenant's oldest open receipt considers only active endpoints and only deliveries within their retry window or, once
+-- received, their ack deadline. Otherwise, a paused endpoint, a dead letter or a long outage would keep the alert
+-- firing forever. Only the first 1,000 deliveries per endpoint are checked. More than that can be overdue only behind
+-- an open circuit breaker, which has its own gauge.
+--
+-- Idle endpoints are skipped. Those with pending deliveries are found by a skip scan at about 25 µs each. Those with
+-- in-flight deliveries are found from these deliveries, unless there are so many that checking every endpoint is
+-- cheaper.
 with recursive pending_lane as (
     (select d.endpoint_id from deliveries d where d.status = 'pending' order by d.endpoint_id, d.due_at limit 1)
     union all
@@ -140,8 +140,8 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
        (select count(d.lease_until) from deliveries d where d.status = 'in_flight' and d.lease_until < now())
            as leases_expired,
        (select count(*) from deliveries where status = 'dead' and discarded_at is null) as dead,
-       -- a delivery id starts with the milliseconds at which its event was received, by its gateway's clock; how long ago
-       -- that is, the journal knows by the database's
+       -- The timestamp in a delivery id comes from the gateway's clock, so take the age from the journal, which uses
+       -- the database's clock.
        (select jsonb_object_agg(o.tenant, o.age)::text from (
         select e.tenant, extract(epoch from now() - min(j.committed_at))::double precision as age
         from lane l
@@ -174,11 +174,11 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
 -- name: measure_lateness
 -- parameters: after endpoint uuid, most lanes integer
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
--- Of the lanes behind that one: seconds by which the earliest delivery is late, negative if none is due yet, null if no open
--- lane has any; and the last of so many lanes, if it came so far, to go on behind. What a gate kept waiting is due when that
--- reopens, or has reopened; a paused, disabled or removed lane is never late, nor is one that is full. Steps from lane to
--- lane over those with something pending, so it costs some 8 µs for each of them (80 ms for 10,000), however long they are,
--- and nothing where nothing is pending.
+-- Return the lag in seconds of the most overdue delivery among the next endpoints after the given one. It is negative
+-- if nothing is due yet, and null if no eligible endpoint has a backlog. `last` is the next cursor, or null at the end.
+--
+-- A blocked delivery counts as due once the block ends. Endpoints that are paused, disabled, removed or at their
+-- concurrency limit are never late. The skip scan costs about 8 µs per endpoint with a backlog, regardless of its size.
 with recursive lane as (
     (select d.endpoint_id, d.due_at, 1 as visits from deliveries d where d.status = 'pending' and d.endpoint_id > $1
      order by d.endpoint_id, d.due_at limit 1)
@@ -195,7 +195,7 @@ select extract(epoch from now() - min(greatest(l.due_at, g.opens_at)) filter (wh
        (select last.endpoint_id from lane last where last.visits >= $2::integer) as last
 from lane l
 left join lateral (
-    -- one by one by their keys, even in a plan that was made while there were no endpoints
+    -- Force lookups by key, even in a plan made while there were no endpoints.
     select e.status = 'active' and e.removed_at is null and not is_full(s) as open,
            greatest(opens_at(e, s, true), s.full_at) as opens_at
     from endpoints e join endpoint_state s on s.endpoint_id = e.id

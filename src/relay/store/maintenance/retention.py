@@ -1,9 +1,7 @@
-"""What is no longer kept.
+"""Delete expired idempotency keys, attempts, events and related rows.
 
-Owns the removal of names whose time is over, of attempts and events that are kept no longer, and of what belongs to
-them. Invariants: what is removed was over when its row was locked, so a name that was bound anew meanwhile stays; each
-step is one transaction, so whoever is killed in the middle of it leaves a state that the next run goes on from; and
-every position of the journal is either there or on record as pruned.
+Expiry is checked under the row lock, so a key that was reused in the meantime is kept. Each step is one transaction, so
+the next run continues after a crash. Every journal position either exists or is recorded as pruned.
 """
 
 from __future__ import annotations
@@ -19,13 +17,12 @@ from relay.store.db import statements
 from relay.store.db.database import Database, bound_lock_waits
 
 STEP_SECONDS = 30.0
-"""How long a step may take; a look at a whole day, which may have many millions of events, has its pool's bound."""
+"""Timeout for one step. Pruning a whole day, which can hold millions of events, uses the pool's timeout instead."""
 
 
 @dataclass(frozen=True, slots=True)
 class Windows:
-    """Days that things are kept: events from the closing of their receipts on, dead letters from their death on,
-    attempts from when they were made."""
+    """Retention in days for events (from receipt closing), dead letters (from failure) and attempts."""
 
     delivered_days: int = 30
     dead_days: int = 90
@@ -36,21 +33,21 @@ DEFAULT_WINDOWS = Windows()
 
 
 class Pruned(StrEnum):
-    """What became of a day of the journal."""
+    """The result of pruning one day of the journal."""
 
     DROPPED = "dropped"
     THINNED = "thinned"
-    """Little of it must stay, and is all that is left."""
+    """The partition was rewritten with only the few events that must be kept."""
     KEPT = "kept"
-    """Too much of it must stay."""
+    """Too many events must be kept, so nothing was deleted."""
     ELSEWHERE = "elsewhere"
-    """Another process is at it."""
+    """Another process is pruning this day."""
     ABSENT = "absent"
 
 
 @dataclass(frozen=True, slots=True)
 class PrunedDay:
-    """What a look at an old day of the journal came to: how many events went, how many stay."""
+    """The result of pruning a day, with the numbers of deleted and kept events."""
 
     day: date
     result: Pruned
@@ -60,7 +57,7 @@ class PrunedDay:
 
 @dataclass(frozen=True, slots=True)
 class Expired:
-    """How many dead letters were given up for their age, and how many receipts that closed."""
+    """The number of dead letters that expired and of receipts that closed as a result."""
 
     dead_letters: int
     closed: int
@@ -68,8 +65,7 @@ class Expired:
 
 @dataclass(frozen=True, slots=True)
 class Overdue:
-    """Days that retention is behind with: of attempts; of events that nobody has looked at; of events that went while
-    their receipts and deliveries are still there."""
+    """The numbers of overdue days: attempts not dropped, events not pruned, and pruned days not swept."""
 
     attempts: int
     events: int
@@ -78,7 +74,7 @@ class Overdue:
 
 @dataclass(frozen=True, slots=True)
 class OldDay:
-    """A day of which events went whose receipts and deliveries may still be there."""
+    """A pruned day whose receipts and deliveries may still exist."""
 
     day: date
     pruned_at: datetime
@@ -86,7 +82,7 @@ class OldDay:
 
 @dataclass(frozen=True, slots=True)
 class Swept:
-    """Receipts and deliveries that were removed; `reached` is where to go on, None: there is no more."""
+    """The numbers of rows deleted by a sweep. `reached` is the next cursor, or None at the end."""
 
     receipts: int
     deliveries: int
@@ -94,35 +90,36 @@ class Swept:
 
 
 class Retention:
-    """The retention of one database. All raise `StoreUnavailable`; where others' locks are in the way, `StoreBusy`."""
+    """The retention steps. All methods can raise `StoreUnavailable`, including `StoreBusy` for lock conflicts."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     async def prune_idempotency_keys(self, *, batch: int) -> int:
-        """Remove the senders' names that are over, at most `batch`; answers how many."""
+        """Delete up to `batch` expired ingest idempotency keys and return the count."""
         return await self._remove("prune_idempotency_keys", batch)
 
     async def prune_request_keys(self, *, batch: int) -> int:
-        """Remove the names of re-drives and discards that are over, at most `batch`; answers how many."""
+        """Delete up to `batch` expired re-drive and discard idempotency keys and return the count."""
         return await self._remove("prune_request_keys", batch)
 
     async def prune_signed_requests(self, *, batch: int) -> int:
-        """Remove signed requests that nobody could repeat any more, at most `batch`; answers how many."""
+        """Delete up to `batch` signed requests that can no longer be replayed and return the count."""
         return await self._remove("prune_signed_requests", batch)
 
     async def expire_dead_letters(self, days: float, *, batch: int) -> Expired:
-        """Give up dead letters that have waited for so many days, about `batch`; where nothing else of a receipt is
-        owed, it closes as `expired`."""
+        """Discard about `batch` dead letters older than `days`. Receipts with nothing left close as `expired`."""
         async with self._database.transaction(STEP_SECONDS) as connection:
             await bound_lock_waits(connection)
             row = await connection.fetchrow(statements.text("expire_dead_letters"), days, batch)
-        assert row is not None, "it answers one row"
+        assert row is not None, "the function returns one row"
         return Expired(row["deliveries"] + row["events"], row["closed"])
 
     async def drop_day_of_attempts(self, days: float) -> date | None:
-        """Drop the oldest day of attempts that ended so many days ago; None if there is none, or another process is at
-        it."""
+        """Drop and return the oldest day of attempts that ended at least `days` ago.
+
+        Return None if there is no such day or another process holds the lock.
+        """
         async with self._database.transaction(STEP_SECONDS) as connection:
             await bound_lock_waits(connection)
             day: date | None = await connection.fetchval(
@@ -131,8 +128,10 @@ class Retention:
         return day
 
     async def forget_secrets(self, *, grace_seconds: float, batch: int) -> int:
-        """Forget secrets that nothing can need: of what was removed or rotated away, or whose overlap is over, each for
-        so long. At most about `batch`; answers how many rows were changed or removed."""
+        """Delete about `batch` secrets that have been unused for `grace_seconds`.
+
+        Return the number of rows changed or deleted.
+        """
         changed = 0
         async with self._database.transaction(STEP_SECONDS) as connection:
             await bound_lock_waits(connection)
@@ -141,28 +140,30 @@ class Retention:
         return changed
 
     async def days_to_prune(self, days: float) -> list[date]:
-        """Days of the journal that ended so many days ago and at which a look pays, the oldest first."""
+        """Return the journal days that ended at least `days` ago and are due for pruning, oldest first."""
         async with self._database.connection(STEP_SECONDS) as connection:
             return [row["day"] for row in await connection.fetch(statements.text("days_to_prune"), days)]
 
     async def prune_day(self, day: date, days: float) -> PrunedDay:
-        """Let events of a day go whose receipts closed so many days ago. Nothing that is owed or dead, that became void
-        since, or that a sender's name still leads to goes."""
+        """Delete a day's events whose receipts closed at least `days` ago.
+
+        Keep events that have pending or dead deliveries, were voided recently, or are referenced by an idempotency key.
+        """
         async with self._database.transaction() as connection:
             await bound_lock_waits(connection)
             row = await connection.fetchrow(
                 statements.text("prune_journal_day"), day, ids.first_of(day), ids.last_of(day), days
             )
-        assert row is not None, "it answers one row"
+        assert row is not None, "the function returns one row"
         return PrunedDay(day, Pruned(row["result"]), row["gone"], row["kept"])
 
     async def days_to_sweep(self) -> list[OldDay]:
-        """Days of which events went and whose other rows were not all looked at since, the oldest first."""
+        """Return the pruned days that have not been fully swept, oldest first."""
         async with self._database.connection(STEP_SECONDS) as connection:
             return [OldDay(*row) for row in await connection.fetch(statements.text("days_to_sweep"))]
 
     async def sweep(self, old: OldDay, *, after: UUID | None, batch: int) -> Swept:
-        """Remove receipts and deliveries of events that went, about `batch` rows; the next behind `after`."""
+        """Delete about `batch` receipts and deliveries of pruned events, starting after `after`."""
         first, last = ids.first_of(old.day), ids.last_of(old.day)
         async with self._database.transaction(STEP_SECONDS) as connection:
             await bound_lock_waits(connection)
@@ -172,19 +173,19 @@ class Retention:
         return Swept(row["receipts"], row["deliveries"], row["reached"])
 
     async def mark_swept(self, old: OldDay) -> None:
-        """Nothing of the events that went is left."""
+        """Record that no rows of the day's pruned events remain."""
         async with self._database.connection(STEP_SECONDS) as connection:
             await connection.execute(statements.text("mark_day_swept"), old.day, old.pruned_at)
 
     async def overdue(self, windows: Windows) -> Overdue:
-        """What should have gone a day ago by these windows, and has not."""
+        """Count the days that retention should have processed at least a day ago."""
         async with self._database.connection(STEP_SECONDS) as connection:
             row = await connection.fetchrow(
                 statements.text("overdue_days"),
                 float(windows.attempts_days),
                 float(min(windows.delivered_days, windows.dead_days)),
             )
-        assert row is not None, "an aggregate answers one row"
+        assert row is not None, "an aggregate returns one row"
         return Overdue(row["attempts"], row["events"], row["unswept"])
 
     async def _remove(self, statement: str, batch: int) -> int:

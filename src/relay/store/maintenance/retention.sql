@@ -1,9 +1,9 @@
--- What is no longer kept, removed in batches. Rows that somebody holds are left for the next time.
+-- Delete expired data in batches. Locked rows are left for the next run.
 
 -- name: prune_idempotency_keys
 -- parameters: batch integer
 -- index: idempotency_keys_expiry, idempotency_keys_pkey
--- By the row as it stands when it is locked: a key that was bound anew since is not over.
+-- Expiry is checked again under the row lock, so a key that was just reused is kept.
 with expired as materialized (
     select k.tenant, k.source, k.key from idempotency_keys k
     where k.expires_at <= now()
@@ -17,7 +17,6 @@ returning i.key;
 -- name: prune_request_keys
 -- parameters: batch integer
 -- index: request_keys_expiry, request_keys_pkey
--- Likewise.
 with expired as materialized (
     select k.tenant, k.key from request_keys k
     where k.expires_at <= now()
@@ -31,7 +30,6 @@ returning i.key;
 -- name: prune_signed_requests
 -- parameters: batch integer
 -- index: signed_requests_expiry, signed_requests_pkey
--- Likewise.
 with expired as materialized (
     select k.tenant, k.source, k.digest from signed_requests k
     where k.expires_at <= now()
@@ -55,7 +53,7 @@ select drop_oldest_day($1, $2);
 -- name: days_to_prune
 -- parameters: days double precision
 -- index: old_days_pkey
--- Days of the journal that ended before so many days ago, the oldest first, but for those at which another look pays later.
+-- Return the expired journal days, oldest first, except those whose next check is not due yet.
 select (p.from_at at time zone 'UTC')::date as day from partitions_of('journal') p
 left join old_days o on o.day = (p.from_at at time zone 'UTC')::date
 where not p.is_default and p.below_at <= now() - greatest($1, 1) * interval '1 day'
@@ -80,7 +78,7 @@ select * from sweep_pruned_day($1, $2, $3, $4);
 -- name: mark_day_swept
 -- parameters: day date, pruned_at
 -- index: old_days_pkey
--- Unless it was pruned again meanwhile. One of which nothing is left is forgotten.
+-- Do nothing if the day was pruned again in the meantime. Delete the record of a day that has no events left.
 with forgotten as (
     delete from old_days o where o.day = $1 and o.pruned_at = $2 and o.kept = 0
 )
@@ -89,8 +87,8 @@ update old_days o set swept_at = now() where o.day = $1 and o.pruned_at = $2 and
 -- name: overdue_days
 -- parameters: attempts days double precision, events days double precision
 -- index: old_days_pkey
--- What is a day later than it should be: days of attempts that are still there, days of the journal that nobody has looked
--- at for a day, days of which events went and not what belongs to them.
+-- Count the days that are at least a day overdue: attempts not dropped, journal days not checked, and pruned days not
+-- swept.
 select (select count(*) from partitions_of('delivery_attempts') p
         where not p.is_default and p.below_at <= now() - ($1 + 1) * interval '1 day') as attempts,
        (select count(*) from partitions_of('journal') p
@@ -102,8 +100,8 @@ select (select count(*) from partitions_of('delivery_attempts') p
 -- name: let_go_of_endpoint_secrets
 -- parameters: batch integer, grace seconds
 -- index: deliveries_of_endpoint
--- A previous secret whose overlap is over, and both of an endpoint that was removed and is owed nothing: nothing is sent
--- to it again. Should it be owed something later (a void event that came back), the reaper buries that unsent.
+-- Detach expired previous secrets, and both secrets of a removed endpoint with no backlog. If a revived event later
+-- adds a delivery for that endpoint, the reaper dead-letters it without sending.
 with over as materialized (
     select e.id, r.removed from endpoints e
     cross join lateral (
@@ -126,7 +124,7 @@ returning e.id;
 -- name: let_go_of_source_secrets
 -- parameters: batch integer, grace seconds
 -- index:
--- Likewise: a source that was removed is refused at once.
+-- Detach expired previous secrets, and both secrets of a removed source, which can no longer authenticate.
 with over as materialized (
     select s.id from sources s
     where s.previous_secret_expires_at < now() - $2::double precision * interval '1 second'
@@ -144,8 +142,8 @@ returning s.id;
 -- name: forget_secrets
 -- parameters: batch integer, grace seconds
 -- index: secrets_pkey, endpoints_secret, endpoints_previous_secret, sources_secret_id, sources_previous_secret
--- Those that nothing refers to. A secret is written in the transaction of what refers to it, and nothing ever refers to
--- an older one anew: so it stays unneeded, and the foreign keys prove it.
+-- Delete unreferenced secrets. A secret is inserted in the same transaction as its reference and is never referenced
+-- again later. Foreign keys guard against mistakes.
 with unneeded as materialized (
     select s.id from secrets s
     where s.created_at < now() - $2::double precision * interval '1 second'

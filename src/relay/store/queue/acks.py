@@ -1,7 +1,6 @@
-"""Acks that come by a call of their own, and what becomes of those that never come.
+"""Record explicit acknowledgments and handle those that never arrive.
 
-Owns both ways in which a delivery that was received moves on. Invariant: an ack counts once, whenever it comes and
-however often, and a receipt is closed by exactly one of them.
+An ack counts once, however late or often it arrives. Exactly one ack closes a receipt.
 """
 
 from __future__ import annotations
@@ -19,7 +18,7 @@ from relay.store.db.database import Database
 
 @dataclass(frozen=True, slots=True)
 class AckWanted:
-    """What a call acks: of a tenant's receipt, one delivery or the one that is owed to a consumer."""
+    """A request to acknowledge one of a receipt's deliveries, identified by its id or by its endpoint's name."""
 
     tenant: str
     receipt_id: UUID
@@ -29,9 +28,9 @@ class AckWanted:
 
 @dataclass(frozen=True, slots=True)
 class Ack:
-    """A delivery that is acked, by this call (`is_new`) or before.
+    """An acknowledged delivery. `is_new` means that this request acknowledged it.
 
-    `outcome` is that of its receipt, None while that is open; `closed` says that this call closed it.
+    `outcome` is the receipt's outcome, or None while it is open. `closed` means that this request closed it.
     """
 
     tenant: str
@@ -47,8 +46,7 @@ class Ack:
 
 @dataclass(frozen=True, slots=True)
 class Reconciled:
-    """What a round of the reconciler did: how many receipts had something sent again, how many deliveries were, and
-    which of each consumer became dead letters."""
+    """The numbers of receipts and deliveries that were re-driven, and the new dead letters by endpoint name."""
 
     receipts: int
     redriven: int
@@ -56,15 +54,16 @@ class Reconciled:
 
 
 class Acks:
-    """The acks of one database."""
+    """Storage for explicit acknowledgments."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     async def acknowledge(self, wanted: Sequence[AckWanted]) -> list[Ack | None]:
-        """Take acks, all in one transaction; answers in order, with None for a delivery that there is not.
+        """Record acks in one transaction. Return the results in order, with None for unknown deliveries.
 
-        Of several calls for one delivery the first is its ack; of several that close a receipt together, one closes it.
+        If several requests name one delivery, the first is the new ack. Only one request is reported as closing a
+        receipt.
         """
         async with self._database.connection() as connection:
             rows = await connection.fetch(
@@ -96,15 +95,17 @@ class Acks:
         return answers
 
     async def reconcile(self, *, batch: int, deadline_seconds: float, most_generations: int) -> Reconciled:
-        """Send again what was received so long ago without an ack, at most `batch` deliveries; what has had so many
-        generations becomes a dead letter. A re-drive by a person begins that count anew."""
+        """Re-drive up to `batch` received deliveries whose ack deadline has passed.
+
+        A delivery is dead-lettered after `max_generations`. A manual re-drive resets that count.
+        """
         async with self._database.connection() as connection:
             rows = await connection.fetch(
                 statements.text("reconcile"),
                 batch,
                 deadline_seconds,
                 most_generations,
-                f"no ack came within {deadline_seconds:g} s of the 2xx",
+                f"no ack arrived within {deadline_seconds:g} s of the 2xx response",
             )
         again = [row["receipt_id"] for row in rows if not row["is_last"]]
         dead: dict[str, list[UUID]] = {}

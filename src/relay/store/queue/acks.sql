@@ -1,17 +1,17 @@
--- Acks by a call of their own, and what becomes of those that never come.
+-- Explicit acknowledgments and their deadlines.
 
 -- name: ack_deliveries
 -- parameters: tenants text[], receipts uuid[], deliveries uuid[], consumers text[]
 -- index: deliveries_pkey, deliveries_of_endpoint, endpoints_every_name, receipts_pkey
--- One of each call in every array; a call names a delivery or a consumer, and has null for the other.
+-- See functions/ack_deliveries.sql.
 select * from ack_deliveries($1, $2, $3, $4);
 
 -- name: reconcile
 -- parameters: batch integer, deadline seconds, most generations, last_error text
 -- index: deliveries_received, deliveries_pkey, past_generations_pkey, endpoints_pkey, receipts_pkey
--- What was received, and whose ack did not come within the deadline, the longest overdue first: it is sent again in its
--- next generation, or is a dead letter after so many, counted from the last that a person asked for. Whatever somebody holds is left for the next round. A receipt
--- of which something is owed is open, so nothing else is to be taken back there.
+-- Handle received deliveries whose ack deadline has passed, most overdue first. Each starts a new generation, or is
+-- dead-lettered once it reaches the maximum since the last manual re-drive. Locked rows are left for the next round.
+-- Their receipts are still open, so no counters need adjusting.
 with late as materialized (
     select d.id, d.generation from deliveries d
     where d.status = 'in_flight' and d.received_at is not null

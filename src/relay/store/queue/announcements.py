@@ -1,8 +1,7 @@
-"""What is ready, for the one dispatcher of a fleet that announces it to the others.
+"""Find ready deliveries for the one dispatcher that publishes them to the broker.
 
-Owns the publishing lock and the look at the lanes. What has been announced, and when again, is its holder's memory.
-Invariant: at most one process at a time holds the lock, and one that stands still or cannot be reached loses it within
-`SILENT_SECONDS`.
+At most one process holds the publishing lock. A stalled or unreachable holder loses it within
+`LEADER_IDLE_TIMEOUT_SECONDS`. The holder tracks in memory which deliveries it has published.
 """
 
 from __future__ import annotations
@@ -19,25 +18,28 @@ from relay.store.maintenance.health import DISPATCHER, PRESENT_SECONDS
 from relay.store.queue.deliveries import DEFAULT_GATES, EVERYTHING, FIRST_LANE, Gates
 
 PUBLISHING_LOCK = 0x52454C50
-"""Whoever holds it in a session of its own announces."""
+"""The advisory lock held by the publishing dispatcher."""
 
 SILENT_SECONDS = 5.0
-"""After how long without a word from its holder the lock is free. Whoever leads speaks more often."""
+"""Idle time after which the server frees the lock. The leader must query more often than this."""
 
 MOST_LANES, MOST_OPEN_LANES = 512, 64
-"""What one look sees at the most, in all and of those that are open and not in doubt, as the statement says."""
+"""Limits per scan on all endpoints and on unblocked, non-suspect endpoints. They must match `find_ready`."""
 
 MOST_OF_A_LANE = 2_000
-"""What one look takes of a lane at the most, however many dispatchers there are."""
+"""Maximum number of deliveries per endpoint in one scan, regardless of the number of dispatchers."""
 
 Row = tuple[UUID, datetime | None]
-"""A delivery and when it was last claimed: one that was claimed since is another one to whoever announces."""
+"""A delivery id and its last claim time. After another claim, the publisher treats the delivery as new."""
 
 
 @dataclass(frozen=True, slots=True)
 class ReadyLane:
-    """One lane: what of it may be claimed now, first due first, nothing where it is closed; `closings` is another text
-    once the lane has been closed. One that `is_doubtful` did not answer last time, or not for long."""
+    """An endpoint's claimable deliveries in due order. `rows` is empty if the endpoint is blocked.
+
+    `block_marker` changes whenever the endpoint has been blocked. `is_suspect` means that it failed to respond last
+    time or has not responded recently.
+    """
 
     endpoint_id: UUID
     closings: str | None
@@ -47,8 +49,11 @@ class ReadyLane:
 
 @dataclass(frozen=True, slots=True)
 class Look:
-    """What one look saw of the lanes behind `after`. `resume_after` is where the next one goes on, `FIRST_LANE` once
-    the last lane was seen; `is_unmarked` tells whether a lane is closed that nobody was told of yet."""
+    """The result of scanning the endpoints after `after`.
+
+    `resume_after` is the next cursor, or `FIRST_LANE` after the last endpoint. `is_unmarked` means that an endpoint is
+    blocked and no claim has recorded that yet.
+    """
 
     after: UUID
     lanes: tuple[ReadyLane, ...]
@@ -57,15 +62,17 @@ class Look:
 
 
 class Leadership:
-    """What the holder of the lock asks, over the session that holds it."""
+    """Queries on the session that holds the publishing lock."""
 
     def __init__(self, connection: Connection, gates: Gates) -> None:
         self._connection = connection
         self._gates = gates
 
     async def look(self, *, after: UUID, most_of_a_lane: int) -> Look:
-        """What may be claimed now of the next lanes, at most so much of each for each dispatcher there is. Raises what
-        the driver raises, translated where leading began."""
+        """Return the claimable deliveries of the next endpoints, up to `max_per_endpoint` per running dispatcher.
+
+        Driver errors are translated by the enclosing `leading` block.
+        """
         rows = await self._connection.fetch(
             statements.text("find_ready"),
             after,
@@ -93,8 +100,7 @@ class Leadership:
         )
 
     async def seconds_to_next_due(self) -> float | None:
-        """Seconds until something can be claimed, as `Queue.seconds_to_next_due` of a process with nothing under
-        way."""
+        """Return `Queue.seconds_to_next_due` for a process with nothing in flight."""
         everything = EVERYTHING
         seconds: float | None = await self._connection.fetchval(
             statements.text("next_due"),
@@ -109,7 +115,7 @@ class Leadership:
 
 
 class Announcing:
-    """The right to announce what is due in one database."""
+    """The election of the dispatcher that publishes ready deliveries."""
 
     def __init__(self, database: Database, gates: Gates = DEFAULT_GATES) -> None:
         self._database = database
@@ -117,9 +123,9 @@ class Announcing:
 
     @asynccontextmanager
     async def leading(self) -> AsyncIterator[Leadership | None]:
-        """Hold the publishing lock inside the block, or get None where another process holds it.
+        """Hold the publishing lock for the block. Yield None if another process holds it.
 
-        Raises `StoreUnavailable` when the block ends for a database that is away, or for a session that it has ended.
+        Raise `StoreUnavailable` if the database becomes unavailable or ends the session.
         """
         async with self._database.kept_connection() as connection:
             held = await connection.fetchval(
@@ -132,5 +138,5 @@ class Announcing:
                 yield Leadership(connection, self._gates)
                 await connection.fetchval(statements.text("release_session_lock"))
             finally:
-                # the lock goes with the session, whatever state that is in, and so does the bound of its silence
+                # Closing the session releases the lock and drops its idle timeout.
                 throw_away(connection)

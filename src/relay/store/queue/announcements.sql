@@ -1,21 +1,22 @@
--- Announcing: which deliveries are ready, for whoever tells a broker of them.
+-- Find ready deliveries to publish to a broker.
 
 -- name: try_publishing_lock
 -- parameters: lock number, for how long the session may be silent text
 -- index:
--- A session lock: one dispatcher holds it and announces. A session that has the lock and then says nothing for so long,
--- since its process stands still or cannot be reached, is ended by the server, and the lock with it.
+-- One dispatcher holds this session lock and publishes. If it stalls or becomes unreachable, the idle timeout ends the
+-- session and frees the lock.
 select case when pg_try_advisory_lock($1) then set_config('idle_session_timeout', $2, false) is not null else false end;
 
 -- name: find_ready
 -- parameters: after_endpoint uuid, most of a lane for each dispatcher integer, breaker boolean, most of a lane integer,
 --             kind text, present seconds double precision
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
--- The lanes behind the given endpoint that have something pending, at most 64 open ones that are not in doubt and 512 in
--- all, and of each open one its first due deliveries, no more than the lane may take now: one of a lane in doubt
--- (`doubtful`), else as many as it has tokens, and no more than twice what may be under way in each dispatcher that has
--- lately reported, at least one. `closings` changes whenever the lane was closed, however shortly, and `is_unmarked`
--- tells of a gate that no claim has told of yet. Nothing is locked.
+-- Scan the endpoints with pending deliveries after the given one, up to 512 in total and 64 that are unblocked and not
+-- suspect. Nothing is locked.
+--
+-- Return each unblocked endpoint's earliest due deliveries. A suspect endpoint (`doubtful`) gets one. Others are
+-- limited by their rate limit tokens and by twice their concurrency limit per running dispatcher. `closings` changes
+-- whenever the endpoint has been blocked, however briefly. `is_unmarked` flags a block that no claim has recorded yet.
 with recursive fleet as materialized (
     select greatest(count(*), 1) as size from heartbeats
     where kind = $5 and reported_at > now() - $6 * interval '1 second'

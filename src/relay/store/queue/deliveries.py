@@ -1,7 +1,7 @@
-"""The queue: claim what is due, record what came of it, take back what was dropped.
+"""Claim due deliveries, record their outcomes and recover expired leases.
 
-Owns reading and writing deliveries after the append. Which delivery is worth sending and what an answer means is
-decided elsewhere. Invariant: every write after a claim compares the token made at that claim.
+Every write after a claim compares the lease token that the claim issued. Callers decide what to send and how to
+classify responses.
 """
 
 from __future__ import annotations
@@ -27,40 +27,43 @@ from relay.store.db.database import Database
 from relay.store.replication.quorum import Numbering, Sight, look
 
 UNNUMBERED = Numbering(timeline=-1, session=-1)
-"""That of a claim without anything in it."""
+"""The placeholder for an empty claim."""
 
-_WRITTEN_BY, _EVENT_AGE = 22, 23  # columns; rows come by the hundred
+_WRITTEN_BY, _EVENT_AGE = 22, 23  # Column indexes, which are faster than names.
 
 FIRST_LANE = UUID(int=0)
-"""The cursor before all lanes."""
+"""The cursor before the first endpoint."""
 
 _LEASE_EXPIRED = (
-    f"{ErrorClass.LEASE_EXPIRED}: no answer was recorded while its lease lasted; its dispatcher may have died or stood"
-    " still, and the endpoint may have got the request"
+    f"{ErrorClass.LEASE_EXPIRED}: no response was recorded before the lease expired; the dispatcher may have "
+    "crashed or stalled, and the endpoint may have received the request"
 )
-"""What became of an attempt whose lease was reaped, for people."""
+"""The reason shown for an attempt whose lease expired."""
 
 UNBOUNDED = 1_000_000
-"""A window wider than any lane."""
+"""A concurrency window larger than any endpoint's limit."""
 
 PROBE_GRACE_SECONDS = 5.0
-"""How long after its timeout a probe's outcome may still come before another delivery may probe."""
+"""Extra time after a probe's timeout before another delivery may probe."""
 
 _PAIRS = msgspec.json.Decoder(tuple[tuple[str, str], ...])
 
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """What one claim took.
+    """The result of one claim.
 
-    `resume_after` is where the next one goes on, `FIRST_LANE` when this one saw every lane. `came_around` tells that
-    the last of all lanes was passed, `contended` that somebody else was taking from an open lane, so that it is worth
-    asking again. `found_closed` are the consumers of lanes that were found closed, and by which gate, each closing
-    once; `deferrals` counts the waits that this claim put on record. `doubtful` are endpoints that did not answer last
-    time, or not for long. `written_by` are the transactions that made the deliveries owed, the last 32 bits of numbers
-    below `before_xid` of this `numbering`; None where the event itself is gone. `event_ages` are the seconds since the
-    events' appends, one for each. `left_over` are those of the deliveries asked for that may be asked for again, each
-    with its endpoint.
+    Attributes:
+        resume_after: The cursor for the next claim, or `FIRST_ENDPOINT` if this one visited every endpoint.
+        wrapped_around: Whether the scan passed the last endpoint.
+        contended: Whether another process had locked an unblocked endpoint, so that a retry may find more.
+        newly_blocked: The names of blocked endpoints and the limit that blocks each, reported once per block.
+        suspect: Endpoints that failed to respond last time or have not responded recently.
+        deferrals: The number of deferrals that this claim recorded.
+        written_by: The low 32 bits of the transaction id that queued each delivery, or None if the event is gone.
+        event_ages: The seconds since each delivery's event was appended.
+        before_xid: An upper bound on the `written_by` ids, valid in `numbering`.
+        left_over: Announced deliveries that were not claimed but can be retried, mapped to their endpoints.
     """
 
     deliveries: tuple[ClaimedDelivery, ...]
@@ -79,11 +82,11 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Allowance:
-    """How much of each lane this process may take: no more than `windows` has for it, less what is `busy`.
+    """The number of deliveries that this process may claim per endpoint: its window minus its busy count.
 
-    The three go together, lane by lane; a lane that is not named has `others` as its window. `doubtful` bounds what all
-    lanes give together whose last send failed. `stuck` are lanes that have been full for so long that what waits in
-    them is to be told why.
+    `endpoints`, `busy` and `windows` are parallel sequences. Unlisted endpoints have the window `others`. `suspect`
+    limits the total across suspect endpoints. `stuck` lists endpoints that have been at their concurrency limit long
+    enough to record a deferral.
     """
 
     lanes: Sequence[UUID] = ()
@@ -95,13 +98,12 @@ class Allowance:
 
 
 EVERYTHING = Allowance()
-"""That of a process that has nothing under way."""
+"""The allowance of a process with nothing in flight."""
 
 
 @dataclass(frozen=True, slots=True)
 class Gates:
-    """What a queue must know of its lanes' gates: the breaker's policy (None: no breaker), and the seconds that a probe
-    may take where its endpoint has no timeout of its own."""
+    """The circuit breaker policy (None disables it) and the probe timeout for endpoints without their own."""
 
     breaker: BreakerPolicy | None = field(default_factory=BreakerPolicy)
     timeout_seconds: float = 10.0
@@ -112,7 +114,7 @@ DEFAULT_GATES = Gates()
 
 @dataclass(frozen=True, slots=True)
 class LaneMove:
-    """A lane whose breaker moved: to which state, after how many openings in a row, and for how long it is open."""
+    """A circuit breaker's new state, with its number of consecutive trips and its cooldown."""
 
     endpoint_id: UUID
     state: BreakerState
@@ -122,9 +124,12 @@ class LaneMove:
 
 @dataclass(frozen=True, slots=True)
 class Recorded:
-    """What a batch of outcomes did: which attempts were refused as stale, which receipts closed and how, which
-    breakers moved, and which lanes were shut: by their breaker, by a hold (with those of the same credential) or for
-    good. What an explicit ack had moved meanwhile was neither moved nor lost."""
+    """The result of recording a batch of attempts.
+
+    `lost` holds the (delivery, token) pairs whose lease was lost, and `acked_concurrently` holds those that an explicit
+    ack had already completed. `closed` maps closed receipts to their outcomes. `blocked` holds the endpoints that were
+    disabled, or blocked by a circuit breaker or a hold. A hold also covers endpoints with the same credential.
+    """
 
     lost: frozenset[tuple[UUID, UUID]]
     closed: Mapping[UUID, ReceiptOutcome]
@@ -134,7 +139,7 @@ class Recorded:
 
 
 class Queue:
-    """The queue of one database. Claims may go over a pool with lazy commits, records never."""
+    """The delivery queue. The `claims` pool may commit asynchronously, but the `records` pool must not."""
 
     def __init__(self, claims: Database, records: Database, gates: Gates = DEFAULT_GATES) -> None:
         self._claims = claims
@@ -152,14 +157,13 @@ class Queue:
         narrow: bool = False,
         announced: Sequence[UUID] | None = None,
     ) -> Claim:
-        """Lease at most `batch` (at least 1) due deliveries, lanes in rotation after `after` and around the end.
+        """Lease up to `batch` (at least 1) due deliveries, visiting endpoints round-robin from `after`.
 
-        What a lane gives is bounded by its gates, and by what this process may take of it. A `narrow` claim passes over
-        no row that was taken before, so it costs the same where those cannot be cleaned away; it may miss what came
-        into the queue late, and sees fewer lanes where many endpoints have nothing to get.
+        Each endpoint is bounded by its limits and by `allowance`. A `narrow` claim skips rows that were claimed before,
+        so it stays fast when vacuum cannot remove them. It can miss deliveries that were committed late, and it covers
+        fewer backlogs when many endpoints are idle.
 
-        Of the deliveries that are `announced`, if any list of them is given, no other is claimed: whichever of them is
-        due, as far as its lane gives anything now, and no more than the lane's share of the batch.
+        If `announced` is given, only those deliveries are claimed, subject to the same limits and batch shares.
         """
         async with self._claims.connection() as connection:
             session = connection.get_server_pid()
@@ -184,11 +188,11 @@ class Queue:
         return _claim(rows, token, session)
 
     async def record(self, attempts: Sequence[AttemptRecord]) -> Recorded:
-        """Write attempts, move their deliveries, progress their receipts and teach their lanes, in one transaction.
+        """Store attempts and update their deliveries, receipts and endpoint states in one transaction.
 
-        Idempotent: an attempt that was written before, by a call whose answer never came, adds nothing, and is reported
-        by what it did then. An attempt whose lease was lost is kept as a record and reported in `lost`. An endpoint is
-        disabled, or its lane held, with all those that share its credential, as the attempts' notices say.
+        This is idempotent: repeating an attempt changes nothing and reports its original effect. An attempt whose lease
+        was lost is stored and reported in `lost`. An attempt can also disable its endpoint, or put a hold on it and on
+        all endpoints that share its credential.
         """
         policy = self._gates.breaker
         async with self._records.connection() as connection:
@@ -217,13 +221,13 @@ class Queue:
         return LaneMove(row["lane"], state, row["trips"], seconds)
 
     async def changed_since(self, revisions: Mapping[UUID, int]) -> set[UUID]:
-        """Which of these endpoints have been changed since the revision that is named for each."""
+        """Return the endpoints that have changed since the given revisions."""
         async with self._records.connection() as connection:
             rows = await connection.fetch(statements.text("changed_since"), list(revisions), list(revisions.values()))
         return {row[0] for row in rows}
 
     async def hand_back(self, leases: Sequence[tuple[UUID, UUID]], *, delay_seconds: float = 0.0) -> int:
-        """Give unsent deliveries (id, token) back, their attempts uncounted; answers how many were still ours."""
+        """Release unsent (delivery, token) leases without counting an attempt. Return how many were still held."""
         async with self._records.connection() as connection:
             rows = await connection.fetch(
                 statements.text("hand_back"),
@@ -234,7 +238,7 @@ class Queue:
         return len(rows)
 
     async def still_held(self, leases: Sequence[tuple[UUID, UUID]]) -> set[UUID]:
-        """Which of these deliveries (id, token) still bear their token, seen behind whatever is being done to them."""
+        """Return the deliveries whose (id, token) lease is still valid, after waiting for concurrent writers."""
         async with self._claims.transaction() as connection:
             rows = await connection.fetch(
                 statements.text("lock_held"), [delivery for delivery, _ in leases], [token for _, token in leases]
@@ -242,21 +246,22 @@ class Queue:
         return {row[0] for row in rows}
 
     async def look(self, log_to: int | None = None) -> Sight:
-        """Who has the log on disk up to a place, or up to what is on the server's own disk now."""
+        """Return which standbys have flushed the WAL up to `lsn`, which defaults to the primary's flush position."""
         async with self._claims.connection() as connection:
             return await look(connection, log_to)
 
     async def close_breakers(self) -> None:
-        """Where there is no breaker, close those that are open on record."""
+        """Close all stored circuit breakers if circuit breaking is disabled."""
         if self._gates.breaker is None:
             async with self._records.connection() as connection:
                 await connection.execute(statements.text("close_breakers"))
 
     async def reap(self, *, batch: int, on_record: bool = True) -> int:
-        """Put deliveries whose lease has expired back into the queue, at most `batch`; answers how many.
+        """Requeue up to `batch` deliveries whose lease has expired, and return the count.
 
-        Their attempts are written down as ended by the lease; with `on_record` False they only stay counted, which is
-        for when the database refuses the records (`StoreRefused`). What its worker still records comes beside it.
+        Each attempt is stored as a lease expiry. If the database rejects those rows (`StoreRefused`), pass
+        `record_attempts=False` to count the attempts without storing them. A late result from the original worker is
+        stored as a separate row.
         """
         facts = SendFacts(error_class=ErrorClass.LEASE_EXPIRED)
         async with self._records.connection() as connection:
@@ -266,26 +271,25 @@ class Queue:
         return len(rows)
 
     async def bury_removed(self, *, batch: int) -> Mapping[str, int]:
-        """Dead-letter what is pending for removed endpoints, at most `batch`; answers how many by consumer."""
+        """Dead-letter a batch of deliveries to removed endpoints. Return the counts by endpoint name."""
         async with self._records.connection() as connection:
             return Counter(row[0] for row in await connection.fetch(statements.text("bury_removed"), batch))
 
     async def strangers(self, deliveries: Sequence[UUID]) -> list[UUID]:
-        """Those of these that this database knows nothing of."""
+        """Return the given delivery ids that do not exist in this database."""
         async with self._claims.connection() as connection:
             return [row[0] for row in await connection.fetch(statements.text("strangers"), deliveries)]
 
     async def seconds_to_next_due(self, allowance: Allowance = EVERYTHING) -> float | None:
-        """Seconds until the earliest lane has something to claim (negative: it has by now), None if none ever will.
+        """Return the seconds until a delivery can be claimed: negative if one is due, and None if none is scheduled.
 
-        `allowance` is what `claim_due` takes: a lane that is full here is left out, since time alone does not open it.
-        A gate that time opens is waited for, and a probe that is under way looked after soon. So a claimer that found
-        nothing can wait this long, and asks again at once only if something came due meanwhile.
+        Endpoints with no room in `allowance` are ignored, because time alone does not unblock them. Timed blocks are
+        included, and an endpoint with a probe in flight is rechecked soon. After an empty claim, the caller can sleep
+        this long.
 
-        Only the first 512 lanes are looked at. A delivery behind them that comes due unannounced (a retry, a held lane)
-        waits for the poll and for the rotation: at the most `RELAY_POLL_SECS` and two times around the lanes, which is
-        10 ms for each 512 of them that have something pending. With the default poll and 10,000 such lanes it is 1.4 s.
-        Looking at all of them here would cost up to 80 ms in each rest, to win a second in the worst case.
+        Only the first 512 endpoints with a backlog are checked. A retry for a later endpoint waits at most
+        `RELAY_POLL_SECS` plus two rotations, at 10 ms per 512 endpoints. That is 1.4 s with the default poll and 10,000
+        backlogs. Checking all of them would add up to 80 ms to every sleep to save at most a second.
         """
         async with self._claims.connection() as connection:
             seconds: float | None = await connection.fetchval(
@@ -352,7 +356,7 @@ def _claimed(row: asyncpg.Record, token: UUID) -> ClaimedDelivery:
         hops,
         *_,
     ) = row
-    # by place: names would cost four times as much, for each delivery
+    # Positional access is four times faster than access by name, and this runs for every delivery.
     return ClaimedDelivery(
         delivery,
         token,
@@ -407,7 +411,7 @@ def _columns(attempts: Sequence[AttemptRecord]) -> tuple[list[object], ...]:
 
 
 def _hold(attempt: AttemptRecord) -> float | None:
-    """For how many seconds the attempt closes its lane; without end until a person resumes it."""
+    """Return the seconds for which the attempt blocks its endpoint. Infinity disables it until it is resumed."""
     lane = attempt.lane
     if lane is None or not (lane.disable or lane.hold_seconds):
         return None
@@ -419,5 +423,5 @@ def _hold_reason(attempt: AttemptRecord) -> str | None:
         return None
     if attempt.lane.disable:
         answer = "410 Gone" if attempt.status_code == 410 else attempt.reason
-        return f"the endpoint answered {answer or 'that it is gone'}"
+        return f"the endpoint returned {answer or 'a permanent error'}"
     return DeferralReason.RETRY_AFTER if attempt.lane.hold_seconds else None

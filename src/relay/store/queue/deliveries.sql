@@ -1,4 +1,5 @@
--- The queue: what is owed, who holds it, what came of it.
+-- The delivery queue: claims, leases and outcomes. In these statements, a `lane` is one endpoint's queue, and a `gate`
+-- is the limit that blocks it.
 
 -- name: claim_due
 -- parameters: after_endpoint uuid, batch integer, token uuid, lease_seconds double precision, lanes uuid[],
@@ -6,41 +7,39 @@
 --             stuck lanes uuid[], breaker boolean, timeout_seconds double precision,
 --             probe_grace_seconds double precision, narrow boolean, announced uuid[]
 -- index: deliveries_pending, deliveries_pkey
--- Rotates: visits the lanes behind the given endpoint and then, around the end, those up to it, at most 64 open and
--- 512 in all; takes from each its share of the batch in due order, and leases the rows under the token. A closed lane
--- is passed over, not claimed and put back. Always answers at least one row: `last_endpoint` is where the next claim
--- goes on, null when every lane has been seen, and `came_around` tells whether the end of the lanes was passed; the
--- other columns are null where nothing was due. A batch that is full before the last of the visited lanes got its
--- share goes on with the lane that got less: else the same lanes would be left out in each round.
+-- Lease due deliveries under the given token, visiting endpoints round-robin from the given one. At most 512 endpoints
+-- are visited, of which at most 64 are unblocked. Each gets an equal share of the batch, in due order. Blocked
+-- endpoints are skipped.
 --
--- An open lane is locked before it is taken from, and pays a token for each row. One that somebody else has locked is
--- passed over as well, and `contended` tells of it; so a claim waits for nothing. A lane whose breaker has cooled
--- down, or whose last probe is overdue, gives one row, the probe. A lane that was not answered last time, or has
--- not been for long, or whose breaker is not closed, is in doubt (`doubtful_lanes`): it gives one row, and all of those
--- together no more than `doubtful`.
+-- The result always has at least one row, with null delivery columns if nothing was due. `last_endpoint` is the next
+-- cursor, or null if every endpoint was visited. `came_around` says whether the scan wrapped around. If the batch fills
+-- early, the cursor resumes at the first endpoint that missed its share, so that no endpoint starves.
 --
--- A lane that is found closed while something in it is due is marked with its gate, once (`closed_lanes`,
--- `closed_gates`); when it gives rows again, or another gate closes it, the first delivery behind the gate gets an
--- attempt of the class `deferred`, as of that moment. A lane that is full here is closed only for this process, and
--- marked once it is stuck.
+-- An unblocked endpoint is locked and spends one rate limit token per delivery. A claim never waits: it skips endpoints
+-- that another claim has locked and sets `contended`. An endpoint whose circuit breaker has cooled down, or whose probe
+-- is overdue, yields one delivery as a probe. An endpoint is suspect (`doubtful_lanes`) if it failed to respond last
+-- time, has not responded recently, or has a breaker that is not closed. Each suspect endpoint yields one delivery, up
+-- to `doubtful` in total.
 --
--- A `narrow` claim visits every endpoint in turn, whether something of it is pending or not, and looks in its lane only
--- from `looked_from` on: it passes over nothing that was taken before, and may miss what came late. A lane's state is
--- looked for from `claimed_second` on, which spares it the versions that an old snapshot keeps.
+-- A blocked endpoint with due deliveries is marked once with the limit that blocks it (`closed_lanes`, `closed_gates`).
+-- When it is unblocked, or another limit takes over, its first waiting delivery gets a `deferred` attempt. The
+-- concurrency limit applies per process, so it is marked only for endpoints listed as stuck.
 --
--- What was picked is updated by its ids alone: its status is compared as text, since a plan that was made while little
--- was pending would else go through the index of all that is (as in `bury_removed`).
+-- A `narrow` claim visits every endpoint, with or without a backlog, and scans its queue only from `looked_from`. This
+-- skips previously claimed rows but can miss rows that were committed late. Likewise, looking up the state from
+-- `claimed_second` skips the row versions that an old snapshot keeps alive.
 --
--- With `announced` (null: everything) only these deliveries are claimed, as far as their lanes give anything: lanes,
--- rotation, shares and gates are as ever, but nothing else is looked at. `left_over` are those of them that are still
--- due and may be asked for again shortly, since their lane had its share or was not reached, is only full, short of
--- tokens, or in other hands, each with its endpoint; whoever else was not given is not there to be claimed, or waits
--- behind a gate that stays closed.
+-- The update compares the status as text to force a lookup by id. Otherwise, a plan made for a short queue would scan
+-- the index of all pending deliveries.
 --
--- `written_by` is the transaction that made the delivery owed, its last 32 bits, in the numbers of the server's
--- `timeline`, all of them before `before_xid`; `event_age` are the seconds since its event's append.
+-- If `announced` is not null, only those deliveries are claimed, with the same rotation, shares and limits. `left_over`
+-- lists those that are still due and worth retrying soon, because their endpoint was not reached, used its share, was
+-- locked, or hit its concurrency or rate limit. The rest are not claimable or are blocked for longer.
+--
+-- `written_by` is the low 32 bits of the id of the transaction that queued the delivery. It is valid on `timeline` and
+-- precedes `before_xid`. `event_age` is the seconds since the event was appended.
 with recursive announced as materialized (
-    -- one by one by their keys, whatever the plan takes their number for
+    -- Force lookups by key, regardless of the planner's row estimate.
     select d.id, d.endpoint_id, d.due_at
     from unnest($15::uuid[]) as a (id)
     cross join lateral (
@@ -117,7 +116,7 @@ with recursive announced as materialized (
            pg_snapshot_xmax(pg_current_snapshot())::text::bigint as before_xid
     from lane l
 ), locked as materialized (
-    -- as the lane is now that nobody else changes it
+    -- Read the endpoint's state again under the lock.
     select l.endpoint_id, l.claimed_second, l.visits, l.open, l.doubtful, l.room as slots, s.found_closed_at, s.found_closed_reason,
            s.available, s.probing, s.probe_seconds, s.opens_at, s.looked_from, l.gate,
            l.marked and l.gate is distinct from s.found_closed_reason as marked,
@@ -160,12 +159,12 @@ with recursive announced as materialized (
     where g.room > 0
     limit $2
 ), taken as (
-    -- what is appended is due since its transaction began, and so may still come in behind what is new
+    -- A new delivery is due from the start of its transaction, so it can become visible after later ones.
     select p.endpoint_id, p.visits, count(*) as rows,
            least(max(p.due_at), greatest(min(p.due_at), now() - interval '10 seconds') - interval '1 second') as all_before
     from picked p group by p.endpoint_id, p.visits
 ), filled as (
-    -- where a full batch goes on, unless with the first lane: behind the one that filled it, or before it if it was cut
+    -- When the batch is full, resume after the endpoint that filled it, or at that endpoint if it missed its share.
     select (select l.endpoint_id from lane l where l.visits = f.visits - f.is_cut::integer) as endpoint_id
     from (select t.visits, t.rows < s.share as is_cut, sum(t.rows) over () as rows
           from taken t cross join scan s order by t.visits desc limit 1) f
@@ -205,7 +204,7 @@ with recursive announced as materialized (
         (select distinct on (c.endpoint_id) c.id, case when g.found_closed_reason = 'rate_limit' then c.due_at
                                                     else greatest(g.found_closed_at, c.due_at) end as since,
                 c.attempts - 1 as attempts, c.generation, g.found_closed_reason as gate,
-                -- what came when the gate had opened did not wait for it
+                -- A delivery that became due after the block ended was not deferred.
                 case when g.found_closed_reason = 'endpoint_concurrency' then now() else g.opens_at end as until
          from locked g join claimed c on c.endpoint_id = g.endpoint_id
          where g.found_closed_at is not null
@@ -272,8 +271,8 @@ select * from record_outcomes($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12,
 -- name: changed_since
 -- parameters: endpoints uuid[], revisions bigint[]
 -- index: endpoints_pkey
--- Which of these endpoints have another configuration by now than the one of that revision. That one is disabled is no
--- other configuration: it was such an answer that disabled it.
+-- Return the endpoints that have changed since the given revision. Disabled endpoints are excluded, because disabling
+-- increments the revision without changing the configuration.
 select e.id from unnest($1::uuid[], $2::bigint[]) as k (id, revision)
 join endpoints e on e.id = k.id and e.revision > k.revision and e.status <> 'disabled';
 
@@ -281,9 +280,8 @@ join endpoints e on e.id = k.id and e.revision > k.revision and e.status <> 'dis
 -- parameters: deliveries uuid[], tokens uuid[], delay_seconds double precision
 -- index: deliveries_pkey, endpoint_state_pkey
 -- fenced
--- Gives unsent deliveries back, takes their attempt back with them, and returns their tokens: of those that one claim
--- took, what exceeds the lane's refill since, as in domain/bucket.py. A probe among them has taught nothing, and the
--- next delivery may probe at once.
+-- Release unsent deliveries and undo their attempt counts. Refund each claim's rate limit tokens, minus the refill
+-- since the claim, as in domain/delivery/token_bucket.py. If one was a probe, the next delivery can probe immediately.
 with held as materialized (
     select d.id, d.endpoint_id, d.claimed_at, d.due_at, o.token
     from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
@@ -326,7 +324,7 @@ returning d.id;
 -- name: lock_held
 -- parameters: deliveries uuid[], tokens uuid[]
 -- index: deliveries_pkey
--- Waits for whoever is about to declare these void, and then tells which are not.
+-- Wait for any transaction that is voiding these deliveries, then return those that are still leased.
 select d.id from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
 join deliveries d on d.id = o.delivery and d.lease_token = o.token
 order by d.id for no key update of d;
@@ -334,15 +332,15 @@ order by d.id for no key update of d;
 -- name: strangers
 -- parameters: deliveries uuid[]
 -- index: deliveries_pkey
--- Those that are no deliveries here.
+-- Return the ids that are not in the deliveries table.
 select a.id from unnest($1::uuid[]) as a (id)
 where not exists (select from deliveries d where d.id = a.id offset 0);
 
 -- name: close_breakers
 -- parameters:
 -- index: endpoint_state_breaker
--- For dispatchers that have none: what other ones have left closed must not be shown for ever. Those that somebody else
--- is about to move are left to the claims, which pass no breaker over either.
+-- Used when circuit breaking is disabled, so that breakers opened earlier are not reported forever. Skipping locked
+-- rows is safe because claims then ignore breakers.
 with left_closed as materialized (
     select s.endpoint_id from endpoint_state s where s.breaker <> 'closed' for no key update skip locked
 )
@@ -353,10 +351,9 @@ from left_closed l where s.endpoint_id = l.endpoint_id;
 -- name: reap_expired
 -- parameters: batch integer, outcome_class text, error_class text, reason text, on_record boolean
 -- index: deliveries_leased
--- Takes expired leases from whoever held them, and writes (`on_record`) the attempts that nobody else may ever write.
--- The attempt stays counted: a delivery that kills its worker must not go round for ever. The record bears its claim's
--- instant less the smallest step of time: an outcome that its worker still writes is never earlier than the claim, and
--- so never finds its place taken.
+-- Requeue deliveries with expired leases and, if `on_record` is set, store their attempts. The attempt stays counted,
+-- so a delivery that crashes its worker is not retried forever. Its timestamp is one microsecond before the claim, so
+-- it cannot collide with a late result from the worker.
 with expired as materialized (
     select d.id, d.lease_token from deliveries d
     where d.status = 'in_flight' and d.lease_until < now()
@@ -380,8 +377,8 @@ select r.id, r.endpoint_id from reaped r;
 -- name: bury_removed
 -- parameters: batch integer
 -- index: endpoints_removed, deliveries_pending, deliveries_of_endpoint or deliveries_received
--- Dead-letters what is pending for removed endpoints, and what waits for their acks. An append that was under way while
--- its endpoint was removed is found by the next call.
+-- Dead-letter the deliveries to removed endpoints that are pending or waiting for an ack. The next call handles any
+-- append that ran concurrently with the removal.
 with owed as materialized (
     select d.id from endpoints e
     cross join lateral (
@@ -411,11 +408,10 @@ returning e.name;
 -- parameters: lanes uuid[], busy integer[], windows integer[], window of the other lanes integer, breaker boolean,
 --             doubtful integer
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
--- Not used to claim; answers how many seconds from now the earliest of the first 512 lanes has something that can be
--- claimed, null if there is none. A gate that time opens is waited for; a lane that is full here opens when something
--- lands, and so does one in doubt while those have all that they may. Where a probe is under way, its end may open the
--- lane long before its deadline: another look is due shortly, by each process at another moment. Lanes behind these
--- are the poll's: see Queue.seconds_to_next_due.
+-- Return the seconds until one of the first 512 endpoints has a claimable delivery, or null if none will. Endpoints at
+-- their concurrency limit, and suspect endpoints with no allowance left, are ignored because only a finished send
+-- unblocks them. A probe can finish well before its deadline, so its endpoint is rechecked after a short random delay.
+-- Polling covers later endpoints: see Queue.seconds_to_next_due.
 with recursive lane as (
     (select d.endpoint_id, d.due_at, 1 as visits from deliveries d where d.status = 'pending'
      order by d.endpoint_id, d.due_at limit 1)
@@ -432,7 +428,7 @@ select extract(epoch from min(greatest(l.due_at, g.opens_at)) - now())::double p
 from lane l
 cross join lateral (select array_position($1::uuid[], l.endpoint_id) as place offset 0) p
 cross join lateral (
-    -- one by one by their keys, even in a plan that was made while there were no endpoints
+    -- Force lookups by key, even in a plan made while there were no endpoints.
     select e.status = 'active' and e.removed_at is null as open, e.max_in_flight,
            is_doubtful(s, $5, now()) as doubtful,
            least(opens_at(e, s, $5),

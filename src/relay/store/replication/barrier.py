@@ -1,15 +1,14 @@
-"""The barrier: waiting until everything committed so far is on the quorum, once for all who wait.
+"""Wait until earlier commits have reached the quorum, with one check shared by all waiters.
 
-Standbys get what was committed on the server's own disk at once, so it is looked at them first, for a moment. What they
-do not come to have by then is waited for with a barrier: a commit of its own that the server holds until they have it.
+Standbys usually receive a local commit almost immediately, so they are polled briefly first. If they lag, a barrier is
+sent: an empty synchronous commit that the server holds until the standbys have flushed it.
 
-Owns the connection on which it is waited, its pace, and what is known meanwhile: whether the quorum is missing, and how
-far it was proven. Invariant: `confirmed` answers yes only if a look at the standbys, after the caller's commit and on
-the server where that was made, has proved it; a commit that the server merely released proves nothing, nor does another
-server that was promoted meanwhile.
+`confirmed` returns True only if the standbys' flush positions, read after the caller's commit and on the same timeline,
+cover that commit. A barrier that merely returns is not enough, and neither is a confirmation from a newly promoted
+server.
 
-A barrier that does not come back is the probe: while one is out, the quorum is missing. It holds no lock. It is called
-back after `LONGEST_SECONDS`, since the server may be gone without a word, and another one is sent.
+While the quorum is missing, barriers also act as probes. They hold no locks. Each is canceled and sent again after
+`BARRIER_TIMEOUT_SECONDS`, in case the server has silently gone away.
 """
 
 from __future__ import annotations
@@ -30,34 +29,33 @@ from relay.store.replication.quorum import LogPlace, Sight, examine, look
 logger = logging.getLogger(__name__)
 
 NAME = "relay gateway barrier"
-"""What the connection calls itself."""
+"""The `application_name` of the barrier's connection."""
 
 LONGEST_SECONDS = 5.0
-"""How long one barrier may be out."""
+"""Time limit for one barrier."""
 
 FORGOTTEN_SECONDS = 2 * LONGEST_SECONDS
-"""Nobody waits any more for a barrier that is older: its process was killed."""
+"""A barrier older than this was left behind by a killed process."""
 
 WATCH_SECONDS = 0.1
-"""For how long standbys are looked at that are about to have it, before a barrier is sent."""
+"""How long to poll the standbys before sending a barrier."""
 
 FIRST_LOOK_SECONDS = 0.001
-"""Between the first looks; later a quarter of the time that was watched, so little is lost however far they are."""
+"""The initial poll interval. It then grows to a quarter of the elapsed time, which keeps the added latency small."""
 
 CANCEL_AGAIN_SECONDS = 1.0
 
 PAUSE_SECONDS = 0.01
-"""Between two looks while the server promises the quorum and standbys lag behind."""
+"""Delay between checks while the server is configured correctly but standbys lag."""
 
 MISSING_PAUSE_SECONDS = 0.25
-"""Between two barriers that came back and proved nothing."""
+"""Delay between barriers while the quorum is missing."""
 
 
 async def cross(connection: Connection) -> LogPlace:
-    """Wait until everything that was committed before this call has been waited for as this session's commits are.
+    """Make a synchronous commit, and return a WAL position after everything committed before this call.
 
-    Answers a place in the log behind all of it. The caller bounds it: the server ends this wait by none of its own
-    timeouts. Raises `CannotWrite` for a standby.
+    The caller must set a timeout, because no server timeout ends this wait. Raise `CannotWrite` on a standby.
     """
     place: LogPlace | None = await connection.fetchval(statements.text("emit_barrier"), timeout=2 * LONGEST_SECONDS)
     if place is None:
@@ -66,14 +64,14 @@ async def cross(connection: Connection) -> LogPlace:
 
 
 class Durability(NamedTuple):
-    """So many copies are waited for, of so many that there are."""
+    """The number of copies that a commit waits for, and the total number of servers."""
 
     confirmed: int
     of: int
 
 
 class _Waiter(NamedTuple):
-    """Somebody who waits for a proof, of this timeline alone if one is given, and of standbys that answer now."""
+    """A caller waiting for confirmation. See `Barrier.confirmed` for `timeline` and `now`."""
 
     told: asyncio.Future[bool]
     timeline: int | None
@@ -81,10 +79,9 @@ class _Waiter(NamedTuple):
 
 
 class Barrier:
-    """The barriers of one process; use it as `async with barrier.running():`.
+    """A process's shared wait for the quorum. Use it inside `async with barrier.running():`.
 
-    `quorum` counts machines, the primary included; with one there is nothing to wait for. `seconds` is how long a
-    caller waits at most.
+    `quorum` counts servers including the primary, so a quorum of 1 never waits. `seconds` is each caller's timeout.
     """
 
     def __init__(self, database: Database, *, quorum: int, seconds: float, ambient: Ambient, emit: Listener) -> None:
@@ -96,7 +93,7 @@ class Barrier:
         self._waiting: list[_Waiter] = []
         self._called = asyncio.Event()
         self._missing_since: float | None = None
-        self._out: int | None = None  # the server's process that waits
+        self._out: int | None = None  # The backend process that is waiting on a barrier.
         self.missing: str | None = None
         self.timeline = 0
         self.names: tuple[str, ...] = ()
@@ -105,16 +102,15 @@ class Barrier:
 
     @property
     def standbys_needed(self) -> int:
-        """How many standbys must have it."""
+        """The number of standbys that must confirm a commit."""
         return self._quorum - 1
 
     async def confirmed(self, timeline: int | None = None, *, now: bool = False) -> bool:
-        """Whether everything that was committed before this call is on the quorum now; waits for that, for a while.
+        """Wait until everything committed before this call has reached the quorum. Return False if it has not in time.
 
-        `timeline` is the server's when it was committed: what a failover has taken away, no later proof confirms.
-        `self.timeline` is the newest that is known, and will do if it was asked for before the commit. `now`: something
-        is committed to find out whether standbys answer at all; else what they have long had is confirmed whatever
-        became of them since.
+        `timeline` is the server's timeline at commit, so that a commit lost in a failover is never confirmed. You can
+        pass `self.timeline` if you read it before the commit. `now` forces a new commit to check that the standbys are
+        responding. Without it, data that they flushed earlier is confirmed even if they have since failed.
         """
         if self._quorum == 1:
             return True
@@ -125,19 +121,19 @@ class Barrier:
             async with asyncio.timeout(self._seconds):
                 return bool(await waiter.told)
         except TimeoutError:
-            self._lose(f"no standby has confirmed the journal within {self._seconds * 1000:.0f} ms")
+            self._lose(f"no standby confirmed the write within {self._seconds * 1000:.0f} ms")
             return False
 
     async def check(self) -> None:
-        """Raises `QuorumNotPromised` if the server is not set to confirm such a quorum, and `StoreUnavailable`.
+        """Raise `QuorumNotPromised` if the server is not configured for this quorum.
 
-        That no standby is there at present is not against it.
+        The standbys do not need to be connected. Can raise `StoreUnavailable`.
         """
         self._know(await examine(self._database, self._quorum, awaits=True))
 
     @asynccontextmanager
     async def running(self) -> AsyncIterator[None]:
-        """Send barriers inside the block, whenever somebody waits and for as long as the quorum is missing."""
+        """Run the background task that sends barriers while callers are waiting or the quorum is missing."""
         if self._quorum == 1:
             self._emit(DurabilityKnown(*self.durability))
             yield
@@ -152,7 +148,7 @@ class Barrier:
     async def _run(self) -> None:
         while True:
             await self._rest()
-            # whoever comes while this one is out may have committed after it
+            # Callers that arrive later may have committed after this check began, so they wait for the next one.
             waiters, self._waiting = self._waiting, []
             self._called.clear()
             try:
@@ -167,11 +163,11 @@ class Barrier:
                 self._settle(waiters, confirmed=False)
             except Exception:
                 logger.exception("barrier_met_bug")
-                self._lose("the barrier met a bug, see the log")
+                self._lose("the quorum check failed with an internal error; see the logs")
                 self._settle(waiters, confirmed=False)
 
     async def _rest(self) -> None:
-        """Wait for somebody who waits; while the quorum is missing, for a moment only."""
+        """Wait for a caller. While the quorum is missing, pause only briefly so that probing continues."""
         if self.missing is None:
             await self._called.wait()
         elif not self._waiting:
@@ -186,7 +182,7 @@ class Barrier:
             return await look(connection, log_to, awaits=True)
 
     async def _watch(self, connection: Connection) -> Sight | None:
-        """Look until the standbys have what is on the server's disk now; None if that takes a barrier to find out."""
+        """Poll until the standbys reach the primary's current flush position. Return None if a barrier is needed."""
         began = self._ambient.monotonic()
         sight = await look(connection, awaits=True)
         while not sight.replaces_barrier(self._quorum):
@@ -212,7 +208,7 @@ class Barrier:
         elif sight.shortcoming(self._quorum) is not None:
             self._lose(sight.missing(self._quorum))
             self._settle(waiters, confirmed=False)
-        else:  # a standby has confirmed it and gone; each who waits has a bound of its own
+        else:  # A standby confirmed and then disconnected. Retry, since each waiter has its own timeout.
             await self._ambient.sleep(PAUSE_SECONDS)
             self._wait_again(waiters)
 
@@ -236,7 +232,7 @@ class Barrier:
             self._missing_since = self._ambient.monotonic()
             self._emit(QuorumLost(why))
         self.missing = why
-        self._called.set()  # whoever is refused from now on asks for no barrier, which is the probe
+        self._called.set()  # Start probing, because rejected callers will not trigger barriers.
 
     def _regain(self) -> None:
         if self._missing_since is not None:
@@ -244,7 +240,7 @@ class Barrier:
         self._missing_since = self.missing = None
 
     async def _end_waiting(self) -> None:
-        """Have the server end the barrier that nobody waits for any more, and those of processes that were killed."""
+        """Cancel this process's abandoned barrier and any left by killed processes."""
         process, self._out = self._out, None
         if process is None:
             return
@@ -262,7 +258,7 @@ class Barrier:
 
 
 async def ended(task: asyncio.Task[Any]) -> None:
-    """Cancel it until it has ended: a cancellation that meets the end of a bounded wait may be swallowed by that."""
+    """Cancel a task repeatedly until it ends. A cancellation that coincides with a timeout can be swallowed."""
     while not task.done():
         task.cancel()
         await asyncio.wait([task], timeout=CANCEL_AGAIN_SECONDS)

@@ -1,7 +1,7 @@
-"""The proof of a quorum: who has the journal on disk, up to where, and what the server promises.
+"""Read which standbys have flushed the WAL, and whether the server is configured for the quorum.
 
-Owns the questions and their answers. Waiting for a quorum is `barrier`'s. Invariant: what is answered as proven was on
-the disks of so many of the named standbys at the moment of asking, beside the primary's own.
+A confirmation means that the required number of listed standbys, and the primary, had the data on disk at the time of
+the query. Waiting for a confirmation is in `barrier`.
 """
 
 from __future__ import annotations
@@ -17,19 +17,19 @@ from relay.store.db.database import Connection, Database
 from relay.store.db.errors import CannotWrite, QuorumNotPromised
 
 LogPlace = int
-"""A place in the server's log, in bytes from its beginning."""
+"""A WAL position in bytes."""
 
 VOID_AFTER_SECONDS = 0.05
-"""No event is declared void sooner after its commit. Whoever proves a younger one can be sure that it is not void."""
+"""Minimum time between an event's commit and its voiding. An event that is confirmed sooner cannot be void."""
 
 _WHOLE = 1 << 32
 
 
 class Numbering(NamedTuple):
-    """Where a transaction's number means what it meant.
+    """The scope in which transaction ids are comparable.
 
-    After a failover another server gives numbers out anew, and after a crash the same one does, for what was not on its
-    disk. Either ends the session in which they were read.
+    Ids can be reused after a failover, or after a crash that lost unflushed transactions. Both end the session that
+    read them.
     """
 
     timeline: int
@@ -38,8 +38,9 @@ class Numbering(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Horizon:
-    """Every transaction before `xid` (64 bits) of that numbering had ended, and of those before `end` all but the
-    `running` ones; what was committed is on the quorum.
+    """A PostgreSQL snapshot whose committed transactions have all reached the quorum.
+
+    All transactions before `xid` (64 bits) had ended, and so had those before `end` that are not in `running`.
     """
 
     numbering: Numbering
@@ -48,10 +49,10 @@ class Horizon:
     running: frozenset[int] = frozenset()
 
     def covers(self, numbering: Numbering, before_xid: int, written_by: int) -> bool:
-        """Whether a transaction that wrote a row which is there is on the quorum, of which the last 32 bits are known.
+        """Return whether a committed transaction has reached the quorum.
 
-        It was before `before_xid`. One that is older than 32 bits can tell is taken for a newer one, which is the safe
-        side.
+        `written_by` is the low 32 bits of its id, which precedes `before_xid`. An id too old to reconstruct from 32
+        bits is treated as newer, which is the safe error.
         """
         newest = before_xid - 1
         xid = newest - (newest - written_by) % _WHOLE
@@ -61,10 +62,11 @@ class Horizon:
 
 @dataclass(frozen=True, slots=True)
 class Sight:
-    """What one look at the server showed.
+    """The replication state at one time.
 
-    `standbys` of the listed ones have the log on disk up to `log_to`, of `streaming` that there are; where that was the
-    end of it, `horizon` is what they then have. `releasing` of those that commits wait for at present have it, too.
+    `streaming` counts the connected listed standbys, and `standbys` counts those that have flushed up to `lsn`.
+    `releasing` counts the currently synchronous standbys that have done so. `horizon` applies only if `lsn` was the end
+    of the flushed WAL.
     """
 
     log_to: LogPlace
@@ -76,49 +78,49 @@ class Sight:
     listed: Standbys
 
     def shortcoming(self, quorum: int) -> str | None:
-        """Why this server cannot promise such a quorum at all, None if it can."""
+        """Return why the server's configuration cannot guarantee this quorum, or None if it can."""
         return shortcoming(self.said, quorum)
 
     def proves(self, quorum: int) -> bool:
-        """Whether so many machines have the log up to that place, and the server promises it."""
+        """Return whether the quorum has flushed up to `lsn` and the server is configured for it."""
         return self.standbys >= quorum - 1 and self.shortcoming(quorum) is None
 
     def replaces_barrier(self, quorum: int) -> bool:
-        """Whether it proves it, and a commit at that place would wait for nobody any more.
+        """Return whether the quorum is confirmed and a synchronous commit at `lsn` would not have to wait.
 
-        The server may be set to wait for more than the quorum, and whoever promotes a standby counts on that.
+        The server may be configured to wait for more standbys than the quorum, and failover relies on that setting.
         """
         return self.proves(quorum) and self.releasing >= self.listed.awaited
 
     def missing(self, quorum: int) -> str:
-        """Why it does not prove it, in words."""
+        """Explain why the quorum is not confirmed."""
         return self.shortcoming(quorum) or (
-            f"{self.standbys} of the standbys {', '.join(self.listed.names)} have the journal on disk,"
-            f" and RELAY_JOURNAL_QUORUM={quorum} needs {quorum - 1}: see that they run and keep up"
+            f"{self.standbys} of the standbys {', '.join(self.listed.names)} have the journal on disk, but "
+            f"RELAY_JOURNAL_QUORUM={quorum} requires {quorum - 1}: check that they are running and not lagging"
         )
 
 
 async def look(connection: Connection, log_to: LogPlace | None = None, *, awaits: bool = False) -> Sight:
-    """Look at the server; without a place, up to what is on its own disk now.
+    """Read the replication state at `lsn`, which defaults to the primary's flush position.
 
-    `awaits`: the commits of this very session are to wait for the standbys, so its own setting counts too. Raises
-    `CannotWrite` for a standby.
+    Set `check_session` if this session's commits must wait for standbys, so that its `synchronous_commit` is checked
+    too. Raise `CannotWrite` on a standby.
     """
     row = await connection.fetchrow(statements.text("prove_quorum"), log_to, awaits)
-    assert row is not None, "it has one row"
+    assert row is not None, "the query always returns one row"
     if row["log_to"] is None:
         raise CannotWrite("the database cannot write: it is a standby")
     return _sight(row, connection.get_server_pid())
 
 
 async def see(database: Database) -> Sight:
-    """Look at the server, whatever it promises. Raises `StoreUnavailable`."""
+    """Read the replication state without checking the configuration. Can raise `StoreUnavailable`."""
     async with database.connection() as connection:
         return await look(connection)
 
 
 async def examine(database: Database, quorum: int, *, awaits: bool = False) -> Sight:
-    """Look at a server that is to keep such a quorum. Raises `QuorumNotPromised` if it is not set to."""
+    """Read the replication state. Raise `QuorumNotPromised` if the server is not configured for this quorum."""
     async with database.connection() as connection:
         sight = await look(connection, awaits=awaits)
     fault = sight.shortcoming(quorum)
@@ -137,7 +139,7 @@ def _sight(row: asyncpg.Record, session: int) -> Sight:
     listed = read_standbys(said.standby_names)
     return Sight(
         log_to=row["log_to"],
-        # a list that has just been changed is in force for this session sooner than for the senders of the log
+        # A changed standby list can reach this session before it reaches the WAL senders.
         standbys=len(set(row["standbys"]).intersection(listed.names)),
         streaming=row["streaming"],
         releasing=row["releasing"],
@@ -148,6 +150,6 @@ def _sight(row: asyncpg.Record, session: int) -> Sight:
 
 
 def _horizon(numbering: Numbering, snapshot: str) -> Horizon:
-    """From a snapshot's text: `xmin:xmax:running,running`."""
+    """Parse a snapshot in the form `xmin:xmax:running,running`."""
     first, end, running = snapshot.split(":")
     return Horizon(numbering, int(first), int(end), frozenset(map(int, running.split(","))) if running else frozenset())

@@ -1,26 +1,24 @@
--- The quorum: what a commit was waited for, and who has it on disk.
+-- Replication barriers, quorum checks and the voiding of unconfirmed events.
 
 -- name: emit_barrier
 -- parameters:
 -- index:
--- A commit that waits for the standbys, and for nothing else: the log is in order, so whoever has this has everything
--- that was committed before it. Answers a place in the log behind all of that.
--- A server that is itself a standby answers null.
+-- Make a commit that only waits for the standbys. The WAL is ordered, so a standby that has this commit has all earlier
+-- ones. Return a WAL position after them, or null on a standby.
 select case when not pg_is_in_recovery() then pg_logical_emit_message(true, 'relay', '') end;
 
 -- name: tell_timeline
 -- parameters:
 -- index:
--- The number of the line of history that this server writes: one that was promoted beside it writes another.
+-- Return the server's timeline id, which changes when a standby is promoted.
 select ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::bigint;
 
 -- name: prove_quorum
 -- parameters: log_to pg_lsn or null, whether this session's own commits wait boolean
 -- index:
--- What the server says of itself, and which listed standbys have the log on disk up to that place; null for what is
--- on this server's disk now. Every transaction that the snapshot shows as ended lies before that place if none
--- was given. A server that is itself a standby answers null for the place. `releasing` counts those that commits
--- wait for at present, as the server does: of a FIRST list the first ones alone.
+-- Return the replication settings and the listed standbys that have flushed up to `log_to`. A null argument means the
+-- primary's flush position, which covers every transaction that the snapshot shows as ended. A standby returns a null
+-- `log_to`. `releasing` counts only currently synchronous standbys, so for a FIRST list it counts only the first ones.
 with place as materialized (
     select case when pg_is_in_recovery() then null else coalesce($1::pg_lsn, pg_current_wal_flush_lsn()) end as log_to
 )
@@ -50,9 +48,8 @@ cross join lateral (
 -- name: end_barriers
 -- parameters: application name, process, seconds
 -- index:
--- A barrier whose client is gone waits on the server for as long as there is no quorum, and holds a connection. Ends that
--- of one server process, and those that killed clients left, which are so many seconds old. Cancelling one loses nothing:
--- it has written a message that nobody reads.
+-- Cancel the given backend's barrier, and old barriers left by killed clients. Without a quorum, they would wait and
+-- hold a connection indefinitely. Canceling loses nothing, because a barrier writes no data.
 select count(pg_cancel_backend(a.pid))
 from pg_stat_activity a
 where a.application_name = $1 and a.usename = current_user and a.datname = current_database()
@@ -62,11 +59,11 @@ where a.application_name = $1 and a.usename = current_user and a.datname = curre
 -- name: void_events
 -- parameters: receipts uuid[], log_from pg_lsn, timeline bigint, standbys needed, names text[], promise text
 -- index: deliveries_pkey, receipts_pkey
--- A lease that is taken away here is found gone by whoever held it.
+-- See functions/void_events.sql. A dispatcher whose lease is revoked here finds out when it next compares its token.
 select * from void_events($1, $2, $3, $4, $5, $6);
 
 -- name: lock_standing
 -- parameters: receipts uuid[]
 -- index: receipts_pkey
--- Waits for whoever is about to declare these void, and then tells which are not.
+-- Wait for any transaction that is voiding these receipts, then return those that are not void.
 select r.id from receipts r where r.id = any ($1::uuid[]) and r.void_at is null order by r.id for share;
