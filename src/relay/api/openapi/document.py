@@ -94,7 +94,7 @@ def _add_security(operation: dict[str, Any], scope: Scope | None) -> None:
     operation["security"] = [{"bearer": [str(scope)]}]
     if scope is Scope.INGEST:
         operation["security"] += [{"hmacSource": [], "hmacTimestamp": [], "hmac": [str(scope)]}, {"mtls": [str(scope)]}]
-    needs = f"Requires the `{scope}` scope."
+    needs = f"Needs the scope `{scope}`."
     operation["description"] = f"{operation['description']} {needs}" if "description" in operation else needs
 
 
