@@ -1,8 +1,8 @@
-"""B3 and B4: claim what is due, send it, judge the answer, record it, and keep house.
+"""Claim due deliveries, send them, record the outcomes, and run background maintenance.
 
-One delivery's way reads `Claimer` → `Launcher` → sender → `Launcher.landed` → `Recorder`; two pure decisions stand
-between the effects: the request (`relay.transports`) and the judgement (`relay.domain.delivery.outcome`). Each loop is a module
-named by its trade, and `Dispatcher` starts and ends them.
+A delivery passes through `Claimer`, `Launcher`, the sender, `Launcher.landed` and `Recorder`, in that order. Building
+the request (`relay.transports`) and classifying the response (`relay.domain.delivery.outcome`) are pure steps. Each
+loop has its own module, and `Dispatcher` starts and stops them all.
 """
 
 from relay.dispatcher.dispatcher import Dispatcher, Fleet, Stores, Tuning

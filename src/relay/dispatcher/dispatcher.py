@@ -1,7 +1,6 @@
-"""The dispatcher: one process's part of B3 and B4, put together and brought to its end.
+"""Assemble, start and stop one dispatcher process.
 
-Owns the order of starting and stopping. Invariant: after `run` returns, this process holds no lease that it could
-still give back.
+When `run` returns, the process has released every lease that it could.
 """
 
 from __future__ import annotations
@@ -54,15 +53,17 @@ from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupListener
 
 RECORD_GRACE_SECONDS = 5.0
-"""How long a stop waits for the last outcomes to be written."""
+"""Time allowed at shutdown for writing the last outcomes."""
 
 
 @dataclass(frozen=True, slots=True)
 class Tuning:
-    """The dispatcher's numbers: `concurrency` sends at once, `drain_seconds` for sends under way when it stops. Nothing
-    is sent before `quorum` machines have its event, for which a batch waits `quorum_seconds`. What is owed
-    may take as long as `promises` says, and what is over is kept for `windows`. What was announced to a broker
-    `sweep_seconds` ago is announced again.
+    """The dispatcher's settings.
+
+    `concurrency` limits simultaneous sends, and `drain_seconds` is the time they get to finish at shutdown. A delivery
+    is sent only after `quorum` servers have its event, and a batch waits up to `quorum_seconds` for that. `deadlines`
+    says when deliveries are overdue, and `windows` sets retention. Broker announcements older than `sweep_seconds` are
+    repeated.
     """
 
     claim: ClaimTuning
@@ -79,7 +80,7 @@ class Tuning:
 
 @dataclass(frozen=True, slots=True)
 class Fleet:
-    """What a dispatcher needs to have its deliveries through a broker: that, and the right to announce."""
+    """The broker and the publisher election, which a dispatcher needs in broker mode."""
 
     broker: Broker
     announcing: Announcing
@@ -87,7 +88,7 @@ class Fleet:
 
 @dataclass(frozen=True, slots=True)
 class Stores:
-    """What of the database a dispatcher uses; with a `fleet`, its deliveries come through a broker."""
+    """The stores that a dispatcher uses. Setting `fleet` enables broker mode."""
 
     queue: Queue
     acks: Acks
@@ -101,8 +102,6 @@ class Stores:
 
 @dataclass(frozen=True, slots=True)
 class _Brokered:
-    """The two loops of a dispatcher with a broker."""
-
     consumer: Consumer
     publisher: Publisher
 
@@ -112,9 +111,10 @@ MakeSender = Callable[[Deliver], HttpSender[Flight]]
 
 
 class Dispatcher:
-    """Claims, sends and records until it is told to stop. `address` is where its numbers are served, for the log.
+    """A worker that claims, sends and records deliveries until it is stopped.
 
-    In a fleet it claims what a broker names and takes its turn at announcing; without, it claims what is due.
+    In broker mode, it claims announced deliveries and competes to be the publisher. Otherwise it polls for due
+    deliveries. `address` is its metrics address and is only logged.
     """
 
     def __init__(
@@ -169,10 +169,10 @@ class Dispatcher:
         self._idle = asyncio.Event()
 
     async def run(self, stop: asyncio.Event) -> None:
-        """Work until `stop` is set, then finish what is under way, hand the rest back, and return.
+        """Run until `stop` is set, then finish the sends in progress and release the other deliveries.
 
-        Raises what ended the supervision of the loops, should a bug do that: a process without loops must not live on.
-        So does, in the end, a bug in taking leave of the broker.
+        If supervision itself fails, raise its exception, so that the process does not keep running without its loops.
+        An unexpected exception from closing the broker is also raised, after the drain.
         """
         await self._sender.start()
         background = asyncio.create_task(self._supervised(self._background))
@@ -185,7 +185,7 @@ class Dispatcher:
         finally:
             await _ended(stopping)
             await _ended(claiming)
-            # beside the drain: a broker that hangs holds up no outcome, and a bug there skips nothing of it
+            # Close the broker concurrently, so that a hang or an exception there cannot affect the drain.
             leaving = asyncio.create_task(self._leave())
             try:
                 abandoned = await self._drain()
@@ -215,10 +215,10 @@ class Dispatcher:
         )
 
     def trouble(self) -> str | None:
-        """Why deliveries do not come through the broker; None where they do, or nobody wants that."""
+        """Return why the broker is not in use, or None if it is in use or not configured."""
         if self._brokered is None or self._mode.is_active:
             return None
-        return self._mode.trouble or "the broker has not answered yet"
+        return self._mode.trouble or "the broker has not responded yet"
 
     def _landed(self, landings: Sequence[Landing]) -> None:
         self._launcher.landed(landings)
@@ -229,16 +229,15 @@ class Dispatcher:
         await self._stores.wakeups.listen(self._woken, self._heard)
 
     def _woken(self) -> None:
-        """A wake-up came, or the connection that listens for them was made."""
+        """Handle a notification, or a new connection of the listener."""
         self._alarm.ring()
         self._heard()
 
     def _heard(self) -> None:
-        """The database has spoken to the connection that listens."""
         self._emit(LoopSucceeded(Loop.WAKEUPS))
 
     def _claiming(self) -> dict[Loop, Body]:
-        """What ends first in a stop."""
+        """Return the loops that stop first at shutdown."""
         if self._brokered is None:
             return {Loop.CLAIMER: self._claimer.run, Loop.WAKEUPS: self._listen}
         return {
@@ -255,10 +254,10 @@ class Dispatcher:
             await self._brokered.consumer.let_go()
 
     async def _drain(self) -> int:
-        """Finish or hand back every flight; answers how many outcomes could not be written in time."""
+        """Finish or release every in-flight delivery. Return how many outcomes were not written in time."""
         self._hand_back_unlaunched()
         await _within(self._tuning.drain_seconds, self._landings())
-        # whatever the sender still has comes back as undone, and is handed back
+        # Closing the sender aborts the remaining sends, and their deliveries are released.
         await self._sender.close(within=1.0)
         self._hand_back_unlaunched()
         await _within(RECORD_GRACE_SECONDS, self._recorder.drain())

@@ -1,9 +1,7 @@
-"""The supervisor: keeps every loop running until the process stops.
+"""Keep every loop running until the process stops.
 
-Owns restarts. A loop that ends by an error is told of and started again, later each time up to a bound; a loop that
-ran well for a while starts over at the shortest wait. A database that is away or busy holds a loop up; whatever else
-ends one is a bug. Invariant: no loop of a running process is dead for longer than `LONGEST_RESTART_SECONDS`, and each
-end was emitted.
+Each failure emits an event, and the loop restarts with exponential backoff, within `MAX_RESTART_SECONDS`. An
+unavailable or busy database is reported as a delay. Any other exception is reported as a crash.
 """
 
 from __future__ import annotations
@@ -18,20 +16,20 @@ from relay.store.db.errors import StoreUnavailable
 FIRST_RESTART_SECONDS = 0.1
 LONGEST_RESTART_SECONDS = 5.0
 STEADY_SECONDS = 30.0
-"""A loop that ran for so long has recovered: its next crash is its first again."""
+"""A loop that runs for this long has recovered, and its backoff is reset."""
 
 CANCEL_AGAIN_SECONDS = 0.5
 
 
 class LoopEnded(Exception):
-    """A loop returned instead of running on."""
+    """A loop returned, although it should run until canceled."""
 
 
 Body = Callable[[], Awaitable[None]]
 
 
 async def supervise(loops: Mapping[Loop, Body], *, ambient: Ambient, emit: Listener) -> None:
-    """Run every loop until this is cancelled, then return when each has ended."""
+    """Run every loop until canceled, then wait for all of them to stop."""
     tasks = {asyncio.create_task(_keep(loop, body, ambient, emit), name=loop) for loop, body in loops.items()}
     try:
         done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_EXCEPTION)
@@ -42,7 +40,7 @@ async def supervise(loops: Mapping[Loop, Body], *, ambient: Ambient, emit: Liste
 
 
 async def _end(tasks: set[asyncio.Task[None]]) -> None:
-    """Cancel until each has ended: before Python 3.12 `wait_for`, which the driver uses, may swallow a cancellation."""
+    """Cancel repeatedly until every task ends. Before Python 3.12, the driver's `wait_for` can lose a cancellation."""
     left = {task for task in tasks if not task.done()}
     while left:
         for task in left:
@@ -71,9 +69,9 @@ def _told(loop: Loop, fault: Exception, wait: float) -> LoopHeldUp | LoopCrashed
 
 
 async def _fault_of(loop: Loop, body: Body) -> Exception:
-    """Run the loop until it fails, and answer how."""
+    """Run the loop until it fails, and return the exception."""
     try:
         await body()
-    except Exception as fault:  # noqa: BLE001 - a crash of any kind is what a supervisor is for
+    except Exception as fault:  # noqa: BLE001 - the supervisor restarts a loop after any exception
         return fault
-    return LoopEnded(f"the {loop} returned, which no loop does by itself")
+    return LoopEnded(f"the {loop} loop returned unexpectedly")

@@ -1,14 +1,14 @@
-"""What has been announced: the memory of the one dispatcher that tells the broker of what is due.
+"""Track the deliveries that the publisher has announced, and choose the ones to announce next.
 
-Owns which deliveries are worth a word now. Nothing here is on record: a new leader begins with an empty memory.
-Invariant: what is remembered is pending still, as far as the last look at its lane knew, and all of it together is no
-more than `MOST`; so stream and pending list are bounded by who writes to them, and nothing is ever cut off from them.
+The state is in memory only, so a new leader starts empty. Every tracked delivery was pending at the last scan of its
+endpoint, and there are at most `MAX_ANNOUNCED` of them. This bounds the stream and its pending list, so neither is ever
+trimmed.
 
-Lanes in doubt have a tenth of the memory, which nobody may claim for long, and the other ones the rest, whatever hangs.
-Half of that is for lanes that hold one row, and of the other half a lane may hold half of what the others leave: so no
-number of deep and slow lanes keeps one that had nothing yet from its first word. Where a part is full and a lane waits
-for a place in it, lanes that have places get no more until those are given back: so places go around, among any number
-of lanes.
+Suspect endpoints, whose deliveries may stay unclaimed for a long time, share a tenth of the capacity. The others share
+the rest. Half of that is reserved for endpoints with one announced delivery. Of the other half, an endpoint may use
+half of the unused capacity. Slow endpoints with large backlogs therefore cannot block another endpoint's first
+announcement. When a pool is full and an endpoint is waiting, endpoints that already have announcements get no more
+until those are claimed, so capacity rotates among any number of endpoints.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from relay.store.queue.announcements import Look, ReadyLane, Row
 from relay.store.queue.deliveries import FIRST_LANE
 
 MOST = 10_000
-"""Deliveries that are announced and not claimed yet, in the whole fleet."""
+"""Maximum number of announced but unclaimed deliveries, across all dispatchers."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,25 +33,25 @@ class _Lane:
 
 
 class Announced:
-    """The memory of one leader. Times are its monotonic seconds."""
+    """The deliveries that one leader has announced. Times are monotonic seconds."""
 
     def __init__(self, most: int = MOST) -> None:
         self._most = most
         self._lanes: dict[UUID, _Lane] = {}
-        self._in_doubt = max(1, most // 10)  # what lanes in doubt may hold
+        self._in_doubt = max(1, most // 10)
         self._sizes = {False: 0, True: 0}
         self._refused = self._refused_before = frozenset[bool]()
 
     @property
     def size(self) -> int:
-        """How many deliveries are remembered."""
         return sum(self._sizes.values())
 
     def news(self, look: Look, now: float, *, stale_before: float | None = None) -> list[UUID]:
-        """What is to be announced after this look, lane by lane; it counts as announced from now on.
+        """Return the deliveries to announce after this scan, grouped by endpoint, and mark them as announced.
 
-        Only what was not announced since it was last claimed, or since its lane was last closed; with `stale_before`
-        also what was announced before then. What a look at its lane shows no more is forgotten.
+        A delivery is announced once, and again after it was claimed or its endpoint was blocked. Announcements made
+        before `stale_before` are also repeated. Deliveries that no longer appear in their endpoint's scan are
+        forgotten.
         """
         if look.after == FIRST_LANE:
             self._refused_before, self._refused = self._refused, frozenset()
@@ -78,22 +78,22 @@ class Announced:
         return [delivery for delivery, _ in fresh]
 
     def _share(self, is_doubtful: bool) -> int:
-        """What one lane may hold beside all others."""
+        """Return how many announcements one endpoint may have, given those of the others."""
         part = self._in_doubt if is_doubtful else self._most - self._in_doubt
         size = self._sizes[is_doubtful]
-        # lanes that have come to doubt with what they had may leave the others less than their part
+        # Endpoints that become suspect keep their announcements, so a pool can exceed its size.
         free = min(part - size, self._most - self.size)
         return min(free, 1 if is_doubtful else max(1, (part // 2 - size) // 2))
 
     def _pop(self, endpoint: UUID) -> _Lane | None:
-        """Forget a lane; answers what was remembered of it."""
+        """Remove and return an endpoint's announcements."""
         known = self._lanes.pop(endpoint, None)
         if known is not None:
             self._sizes[known.is_doubtful] -= len(known.rows)
         return known
 
     def _forget_passed(self, look: Look) -> None:
-        """Forget the lanes that a look has passed without seeing anything of them: all that was pending is claimed."""
+        """Forget endpoints that the scan covered but did not return. All their deliveries have been claimed."""
         seen = {lane.endpoint_id for lane in look.lanes}
         for endpoint in [each for each in self._lanes if each not in seen and _is_passed(each, look)]:
             self._pop(endpoint)
@@ -108,5 +108,4 @@ def _is_passed(endpoint: UUID, look: Look) -> bool:
 
 
 def batches(deliveries: Sequence[UUID]) -> list[Sequence[UUID]]:
-    """Deliveries as messages carry them."""
     return [deliveries[first : first + MESSAGE_DELIVERIES] for first in range(0, len(deliveries), MESSAGE_DELIVERIES)]

@@ -1,17 +1,16 @@
-"""The consumer: claims what messages name while the broker serves, and what is due while it does not.
+"""Claim the deliveries that broker messages announce, and fall back to polling when the broker is unavailable.
 
-Owns what was read and not acknowledged, and the way to polling and back. A message is not ownership, the lease is: each
-delivery is claimed by its id, through every gate, and a lost claim is dropped. Invariants: a message is acknowledged
-once nothing of it is left to claim, after the claim has committed, or at once if others that are held name all of it;
-no more is read than there are permits for (what stalled elsewhere is taken over up to `MOST_HELD`); without a broker,
-or without a word from it for the sweep's time, deliveries are looked for as if there were none.
+Ownership comes from the lease, not from the message. Each delivery is claimed by id, subject to every limit, and is
+dropped if another dispatcher claimed it first. A message is acknowledged after the last of its deliveries has been
+claimed and committed, or immediately if other held messages cover all its deliveries. Reads are limited by the free
+concurrency slots, except that stalled messages are reclaimed up to `MAX_HELD`. The consumer also polls if no message
+arrives for a sweep interval.
 
-What is left over since its lane is full here is kept, and asked for again when something has landed. It counts for
-nothing in what may be read: a full lane keeps nothing from the others. But where permits are scarce nothing is read
-beyond half of `MOST_HELD`: else the oldest would be let go for what came after it. Of one lane no more is kept than two
-windows take: the rest is announced anew for other dispatchers, with a pause that grows, so that a fleet whose windows
-are all full does not pass it round. Past `MOST_HELD` deliveries the oldest messages are let go, and are read again by
-whoever reclaims them.
+Deliveries whose endpoint has no free slot in this process are held and retried when a send finishes. They do not count
+against reads, so a full endpoint does not delay the others. When the process itself is short of slots, reading stops at
+half of `MAX_HELD`, so that newer messages do not evict older ones. At most two windows of deliveries are held per
+endpoint, and the rest are announced again for other dispatchers, with backoff. Above `MAX_HELD`, the oldest messages
+are dropped, to be reclaimed later.
 """
 
 from __future__ import annotations
@@ -33,37 +32,37 @@ from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.domain.telemetry.maintenance import BrokerStrangersFound
 
 WAIT_SECONDS = 2.0
-"""How long one read waits for a message: also the longest time in which nobody notices that the broker is away."""
+"""Maximum time that one read blocks. It also bounds the time to detect that the broker is down."""
 
 RECLAIM_EVERY_SECONDS, RECLAIM_IDLE_SECONDS, RECLAIM_MESSAGES = 5.0, 10.0, 20
-"""How often messages that nobody has acknowledged are looked for, how old they are, and how many are taken over."""
+"""How often to reclaim unacknowledged messages, their minimum idle time, and how many to reclaim at once."""
 
 AGAIN_SECONDS = 0.25
-"""After how long everything that is left over is asked for again, whether its lane has room here or not."""
+"""Interval between attempts to claim all held deliveries, even those whose endpoint has no free slot."""
 
 PROBE_SECONDS = 1.0
-"""Between two tries of a broker that is away. How long one is left alone that comes and goes, the mode says."""
+"""Interval between probes of an unavailable broker. `Mode` adds a cooldown for a flapping broker."""
 
 NEVER_SECONDS, NO_MESSAGE = 1e9, "0-1"
-"""For how long no message has stalled, and the id of none: what a trial asks a broker for to see whether it would."""
+"""An idle time and an id that match no message. The probe uses them to test commands without side effects."""
 
 LET_GO_SECONDS = 2.0
-"""For how long a stop tries to announce anew what is held."""
+"""Time allowed at shutdown for announcing held deliveries again."""
 
 STRANGERS_EVERY_SECONDS, STRANGERS_SECONDS = 1.0, 60.0
-"""How often it is looked whether messages are for this installation, and how often it is told that they are not."""
+"""Interval between checks for another installation's messages, and the longer interval after a check finds some."""
 
 MOST_HELD = 2_000
-"""Deliveries that are left over in one process at the most."""
+"""Maximum number of unclaimed deliveries held by one process."""
 
 MOST_ASKED = 500
-"""Deliveries that one claim is asked for."""
+"""Maximum number of delivery ids in one claim."""
 
 
 class Held:
-    """Messages that were read and not acknowledged, oldest first, with what is left of each.
+    """Unacknowledged messages, oldest first, and their unclaimed deliveries.
 
-    A delivery's endpoint is known once a claim has left it over.
+    A delivery's endpoint is known only after a claim has returned it as left over.
     """
 
     def __init__(self) -> None:
@@ -74,8 +73,10 @@ class Held:
         return len(self._left)
 
     def take(self, messages: Iterable[Message]) -> list[str]:
-        """Take what was read. One that is held already is the same message again. Answers those that are needless, and
-        not held: all that they name is left of others that are."""
+        """Add messages, ignoring those already held.
+
+        Return the ids of redundant messages, which are not added because held messages cover all their deliveries.
+        """
         needless: list[str] = []
         for message in messages:
             if message.id in self._messages:
@@ -89,15 +90,15 @@ class Held:
         return needless
 
     def fresh(self) -> list[UUID]:
-        """What no claim was asked for yet."""
+        """Return the deliveries that no claim has requested yet."""
         return [delivery for delivery, endpoint in self._left.items() if endpoint is None]
 
     def left_over(self) -> list[tuple[UUID, UUID]]:
-        """What a claim has left over, with its endpoint."""
+        """Return (delivery, endpoint) pairs for the deliveries that a claim left over."""
         return [(delivery, endpoint) for delivery, endpoint in self._left.items() if endpoint is not None]
 
     def settle(self, asked: Iterable[UUID], left_over: dict[UUID, UUID]) -> list[str]:
-        """After a claim: answers the messages of which nothing is left, which are held no more."""
+        """Apply a claim's result. Remove the messages that have nothing left to claim, and return their ids."""
         for delivery in asked:
             self._left.pop(delivery, None)
         self._left |= left_over
@@ -105,7 +106,7 @@ class Held:
         return self._drop([message for message, named in self._messages.items() if left.isdisjoint(named)])
 
     def let_go(self, most: int) -> None:
-        """Forget the oldest messages until no more than so many deliveries are left."""
+        """Drop the oldest messages until at most `limit` deliveries remain."""
         for message in list(self._messages):
             if len(self._left) <= most:
                 return
@@ -114,7 +115,7 @@ class Held:
             self._left = {delivery: endpoint for delivery, endpoint in self._left.items() if delivery in kept}
 
     def give_up(self) -> tuple[list[str], list[UUID]]:
-        """Everything that is held, as messages and as deliveries; nothing is held any more."""
+        """Remove everything, and return the message ids and the delivery ids."""
         messages, deliveries = list(self._messages), list(self._left)
         self._messages.clear()
         self._left.clear()
@@ -127,7 +128,7 @@ class Held:
 
 
 class Consumer:
-    """Consumes for one process. `silence_seconds` without a message call for a look of its own at what is due."""
+    """One process's broker consumer. After `silence_seconds` without a message, it polls the database."""
 
     def __init__(
         self,
@@ -159,7 +160,7 @@ class Consumer:
         self._is_scarce = False
 
     async def run(self) -> None:
-        """Claim until cancelled. Raises `StoreUnavailable`; what was claimed before stays under way."""
+        """Claim until canceled. Raises `StoreUnavailable`, which does not affect deliveries in flight."""
         while True:
             if self._mode.is_active:
                 await self._consume()
@@ -167,14 +168,14 @@ class Consumer:
                 await self._poll()
 
     def meet(self, dispatchers: int) -> None:
-        """So many dispatchers there are, with this one."""
+        """Set the number of running dispatchers, including this one."""
         self._surplus.is_wanted = dispatchers > 1
 
     async def let_go(self) -> None:
-        """Announce anew what is held, so that others have it at once, and be a consumer no more."""
+        """Announce held deliveries again so that other dispatchers get them immediately, then close the broker."""
         messages, deliveries = self._held.give_up()
         try:
-            with contextlib.suppress(BrokerUnavailable, TimeoutError):  # then it is reclaimed
+            with contextlib.suppress(BrokerUnavailable, TimeoutError):  # They are reclaimed later.
                 async with asyncio.timeout(LET_GO_SECONDS):
                     if deliveries:
                         await self._broker.announce(batches(deliveries))
@@ -184,13 +185,13 @@ class Consumer:
             await self._broker.close()
 
     async def _poll(self) -> None:
-        """Claim what is due, as without a broker, until that serves."""
+        """Poll the database until the broker is available."""
         probing = asyncio.ensure_future(self._probe())
         probing.add_done_callback(lambda _: self._alarm.ring())
 
         def goes_on() -> bool:
             if probing.done():
-                probing.result()  # a bug there ends this loop: nobody else would ever look for the broker again
+                probing.result()  # Propagate a bug in the probe, or the broker would never be tried again.
             return not self._mode.is_active
 
         try:
@@ -199,9 +200,11 @@ class Consumer:
             await _ended(probing)
 
     async def _probe(self) -> None:
-        """Try all that a consumer asks until the broker lets us. To ask what it holds would tell nothing: a replica, or
-        a server that cannot save, answers that and takes no writes, which a read of a group is. And where a user lacks
-        a single command, the rest goes well."""
+        """Run every command that a consumer needs until all succeed.
+
+        A read-only check is not enough. A replica, or a server that cannot save, rejects only writes, and a group read
+        is a write. A Redis user may also lack permission for a single command.
+        """
         while True:
             while rest := self._mode.rest_seconds:
                 await self._ambient.sleep(rest)
@@ -217,7 +220,7 @@ class Consumer:
             await self._ambient.sleep(PROBE_SECONDS)
 
     async def _consume(self) -> None:
-        """Claim what messages name, until the broker does not serve."""
+        """Claim announced deliveries until the broker becomes unavailable."""
         self._heard_at = self._reclaimed_at = self._ambient.monotonic()
         try:
             while self._mode.is_active:
@@ -235,11 +238,11 @@ class Consumer:
             receiving, self._receiving = self._receiving, None
             if receiving is not None:
                 await _ended(receiving)
-        # it is pending still, and reclaimed when the broker is there again; until then it is polled for
+        # The messages stay pending and are reclaimed when the broker returns. Polling covers them until then.
         self._held.give_up()
 
     async def _read(self) -> None:
-        """Wait for a message, or for something that lets what is left over be asked for again."""
+        """Wait for a message, or until held deliveries can be retried."""
         now = self._ambient.monotonic()
         if self._is_scarce and not (self._receiving is not None and self._receiving.done()):
             self._is_scarce, self._heard_at = False, now
@@ -259,14 +262,13 @@ class Consumer:
             self._emit(LoopSucceeded(Loop.CLAIMER))
 
     async def _reclaim(self, now: float) -> None:
-        """Take over what stalled."""
         stalled = await self._broker.reclaim(idle_seconds=RECLAIM_IDLE_SECONDS, count=RECLAIM_MESSAGES)
         needless = self._held.take(stalled)
         is_full = len(self._held) >= MOST_HELD
         self._held.let_go(MOST_HELD)
         if needless:
             await self._broker.acknowledge(needless)
-        if is_full or len(stalled) < RECLAIM_MESSAGES:  # else there are more, and the next read looks for them
+        if is_full or len(stalled) < RECLAIM_MESSAGES:  # Otherwise the next read reclaims more.
             self._reclaimed_at = now
 
     async def _await_word(self, receiving: asyncio.Task[Sequence[Message]], now: float) -> None:
@@ -285,12 +287,14 @@ class Consumer:
             await _ended(ringing)
 
     def _again_at(self) -> float:
-        """When what is left over is asked for again whose lane has room here, as far as this process knows: soon where
-        something has landed since, else after a pause that grows with each claim in vain."""
+        """Return when to retry held deliveries whose endpoint has a free slot.
+
+        The delay is minimal if a send has finished since the last claim. Otherwise it grows with each empty claim.
+        """
         return self._asked_at + (self._pause if self._flights.landings == self._landings else PACE_SECONDS)
 
     def _askable(self, now: float) -> list[UUID]:
-        """What to ask for: what was just read, and of what is left over that whose lane has room here."""
+        """Return the newly read deliveries, plus the held ones that are due for a retry."""
         asked = self._held.fresh()
         if now >= self._all_again_at:
             self._all_again_at = now + AGAIN_SECONDS
@@ -305,11 +309,11 @@ class Consumer:
         self._asked_at, self._landings = asked_at, self._flights.landings
         claim = await self._claimer.take(asked)
         done = self._held.settle(asked, dict(claim.left_over))
-        # lanes that have little leave a batch of many shares unfilled
+        # Half a batch counts as saturated, because endpoints with few deliveries leave their share unfilled.
         self._is_scarce = 2 * len(self._held) >= MOST_HELD and 2 * len(claim.deliveries) >= most
         self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, AGAIN_SECONDS)
         if surplus := self._surplus.of(self._held.left_over(), asked_at):
-            # before it is held no more: if it is not taken, it is left to whoever reclaims it
+            # Announce before dropping them. If the announcement fails, they can still be reclaimed.
             await self._broker.announce(batches(surplus))
             done += self._held.settle(surplus, {})
         if done:
@@ -319,7 +323,7 @@ class Consumer:
         await self._claimer.pace(asked_at, claim)
 
     async def _look_for_strangers(self, asked: Sequence[UUID], now: float) -> None:
-        """Nothing of these was there to be claimed. Others may have been faster; or they are not ours at all."""
+        """After an empty claim, check whether the ids belong to another installation."""
         if now >= self._strangers_at:
             count = await self._claimer.strangers(asked)
             self._strangers_at = now + (STRANGERS_SECONDS if count else STRANGERS_EVERY_SECONDS)
@@ -327,8 +331,10 @@ class Consumer:
                 self._emit(BrokerStrangersFound(count))
 
     async def _look_without(self) -> None:
-        """Nothing was announced for long. There may be nothing, or nobody who announces: look, and poll for as long as
-        there is something and no message."""
+        """Check the database after a long silence, in case no publisher is running.
+
+        If there is work, keep polling until a message arrives.
+        """
         asked_at = self._ambient.monotonic()
         claim = await self._claimer.take()
         if not claim.deliveries and not self._flights.held:
@@ -339,7 +345,7 @@ class Consumer:
         await self._claimer.run(lambda: not receiving.done())
 
     def _receive(self) -> asyncio.Task[Sequence[Message]]:
-        """The read that is under way."""
+        """Return the read in progress, starting one if needed."""
         if self._receiving is None:
             count = max(1, self._claimer.room // MESSAGE_DELIVERIES)
             self._receiving = asyncio.ensure_future(self._broker.receive(count=count, wait_seconds=WAIT_SECONDS))
@@ -347,8 +353,10 @@ class Consumer:
 
 
 async def _ended(task: asyncio.Future[object] | asyncio.Task[Sequence[Message]] | asyncio.Task[None]) -> None:
-    """Return when the task has ended. Raises what ended it, unless that was this, or a broker that did not serve: of
-    that, the next who asks is told."""
+    """Cancel the task, wait for it, and raise its exception, if any.
+
+    `BrokerUnavailable` is suppressed, because the next broker call raises it again.
+    """
     task.cancel()
     await asyncio.wait([task])
     if not task.cancelled():

@@ -1,9 +1,8 @@
-"""The mode: whether deliveries come through the broker now, or are polled for.
+"""Track whether deliveries arrive through the broker or by polling.
 
-Owns the answer, which two loops give together, the one that reads the broker and the one that writes to it, and the
-brake on every way back: a broker that takes one thing and refuses the next would have a process change its mind many
-times a second. Invariants: each change is told once, and whoever waits for it is woken; after a loss the broker rests,
-for twice as long where it had not served steadily before, up to the longest.
+The broker is used only when it works for both the consumer and the publisher. Each change of mode emits one event and
+wakes the claimer. A failure starts a cooldown, which doubles up to a maximum if the broker had not been stable. Without
+it, a broker that accepts some commands and rejects others would switch the mode many times per second.
 """
 
 from __future__ import annotations
@@ -14,12 +13,11 @@ from relay.dispatcher.pipeline.wakeup import Alarm
 from relay.domain.telemetry.events import BrokerModeChanged, Listener, Loop
 
 REST_SECONDS, LONGEST_REST_SECONDS, STEADY_SECONDS = 1.0, 60.0, 30.0
-"""How long a broker is left alone that was lost, at the least and at the most, and after how long in use it counts as
-one that serves."""
+"""Minimum and maximum cooldown after a failure, and the time in use after which the broker counts as stable."""
 
 
 class Mode:
-    """The mode of one process. Until the broker has answered for the first time, deliveries are polled for."""
+    """One process's delivery mode. The process polls until the broker first responds."""
 
     def __init__(self, *, alarm: Alarm, clock: Callable[[], float], emit: Listener) -> None:
         self._alarm = alarm
@@ -33,21 +31,21 @@ class Mode:
 
     @property
     def is_active(self) -> bool:
-        """Whether deliveries come through the broker."""
+        """Whether deliveries arrive through the broker."""
         return self._told is True
 
     @property
     def trouble(self) -> str:
-        """Why not, in words; of a broker that rests, why it was lost."""
+        """Why the broker is not in use. During a cooldown, this is the error that started it."""
         return "" if self.is_active else next(iter(self._in_trouble.values()), "") or self._reason
 
     @property
     def rest_seconds(self) -> float:
-        """For how long the broker is left alone from now on, whatever it answers."""
+        """The remaining time before the broker may be used again."""
         return 0.0 if self.is_active else max(0.0, self._changed_at + self._rest - self._clock())
 
     def lost(self, loop: Loop, reason: str) -> None:
-        """The broker does not serve this loop."""
+        """Record that the broker failed for this loop."""
         self._in_trouble[loop] = self._reason = reason
         if self._told is False:
             return
@@ -56,7 +54,10 @@ class Mode:
         self._change(to=False)
 
     def served(self, loop: Loop) -> None:
-        """The broker serves this loop, or nothing is asked of it. What comes while it rests is to be said again."""
+        """Record that this loop can use the broker, or does not need it.
+
+        A call during the cooldown does not change the mode, so the caller must repeat it.
+        """
         self._in_trouble.pop(loop, None)
         if not (self.is_active or self._in_trouble or self.rest_seconds):
             self._reason = ""

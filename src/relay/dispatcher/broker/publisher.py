@@ -1,13 +1,12 @@
-"""The publisher: announces what is due to the broker, for the whole fleet, in one process at a time.
+"""Announce due deliveries to the broker. One elected process does this for all dispatchers.
 
-Owns the pace of announcing and the sweep. What is ready is the store's look; what is worth a word `announced`'s.
-Invariants: only due deliveries of open lanes are announced, no more of a lane than it may take; whatever the broker
-loses is announced again within the sweep's time, and the time that messages wait there; an idle fleet looks once per
-poll.
+Only due deliveries of unblocked endpoints are announced, up to each endpoint's limit. A sweep repeats lost
+announcements within the sweep interval plus the time that messages wait in the broker. When idle, the publisher scans
+once per poll interval.
 
-The sweep stands down for what nobody may have read yet: it would only stand behind itself, and the more of it the later
-it is read. The broker is read in order, so that is what was announced since its oldest unread message, and in the
-sweep's time before. A new leader knows of nothing that was announced, so it begins with a sweep, once all is read.
+The sweep skips announcements that may still be unread, because duplicates would only lengthen the stream. The broker is
+read in order, so it skips everything announced later than one sweep interval before the oldest unread message. A new
+leader does not know what was announced, so it waits until everything has been read and then sweeps.
 """
 
 from __future__ import annotations
@@ -27,29 +26,34 @@ from relay.store.queue.announcements import Announcing, Leadership
 from relay.store.queue.deliveries import FIRST_LANE
 
 MOST_OF_A_LANE = 500
-"""What one look takes of a lane at the most for each dispatcher: more than is claimed of it until the next one."""
+"""Maximum deliveries per endpoint and dispatcher in one scan. It is more than can be claimed before the next scan."""
 
 LONGEST_PAUSE_SECONDS = 0.1
-"""Between two looks while something is announced and not claimed yet: doubling up to this from the usual pace."""
+"""Maximum pause between scans while announcements are unclaimed. The pause doubles from `PACE_SECONDS`."""
 
 LOOKING_SHARE = 4
-"""How many times as long as it took the database a round without news is rested from, as long as a leader may be
-silent: lanes that hang may be many thousands."""
+"""After a round that announces nothing, pause for this multiple of its query time, up to `KEEPALIVE_SECONDS`.
+
+This limits database load when thousands of endpoints hang.
+"""
 
 STANDING_SECONDS = 1.0
-"""How often the broker is asked what it still holds, while something is announced."""
+"""Interval between checks of the broker's backlog while announcements are unclaimed."""
 
 SPEAKS_SECONDS = 2.0
-"""How long a leader may be silent towards the database, which takes it for dead some seconds later."""
+"""Maximum time between the leader's queries. The database ends an idle leader's session a few seconds later."""
 
 RETRY_SECONDS = 1.0
-"""After how long a broker that did not take an announcement is tried again."""
+"""Delay before retrying a broker that rejected an announcement."""
 
 
 @dataclass(frozen=True, slots=True)
 class Publishing:
-    """Another process may lead after `poll_seconds`; what was announced `sweep_seconds` ago is announced again, which
-    for what may be unread `stands_down`. `most` bounds what is announced and not claimed."""
+    """The publisher's settings.
+
+    A process tries to become leader every `poll_seconds`. Announcements older than `sweep_seconds` are repeated, except
+    possibly unread ones if `skip_unread` is set. `max_announced` limits unclaimed announcements.
+    """
 
     poll_seconds: float
     sweep_seconds: float
@@ -58,8 +62,10 @@ class Publishing:
 
 
 class Publisher:
-    """Publishes for the whole installation, while this process holds the lock. `mark_closed` tells of the lanes behind
-    an endpoint that are found closed."""
+    """The loop that announces for the whole installation while this process holds the leader lock.
+
+    `mark_blocked` records the blocked endpoints that follow the given endpoint id.
+    """
 
     def __init__(
         self,
@@ -94,7 +100,7 @@ class Publisher:
         self._stale_before: float | None = None
 
     async def run(self) -> None:
-        """Try to lead, then announce while leading, until cancelled. Raises `StoreUnavailable`."""
+        """Try to become leader, and announce while leading, until canceled. Raises `StoreUnavailable`."""
         while True:
             pause = self._tuning.poll_seconds
             try:
@@ -102,7 +108,7 @@ class Publisher:
                 async with self._store.leading() as lead:
                     if lead is not None:
                         await self._lead(lead)
-                # somebody else announces: what this process cannot do is not asked of it
+                # Another process is the leader, so this one does not need to write to the broker.
                 self._mode.served(Loop.PUBLISHER)
             except BrokerUnavailable as fault:
                 self._mode.lost(Loop.PUBLISHER, str(fault))
@@ -112,14 +118,16 @@ class Publisher:
             await self._ambient.sleep(pause)
 
     async def _repeat_refused(self) -> None:
-        """Where an announcement was not taken, nothing else tells that one is: a server may answer and take no writes.
-        A row of it is the trial (it is due, or was); until it is taken the lock is left alone."""
+        """Repeat one delivery of a rejected announcement before competing for the lock again.
+
+        A server can respond and still reject writes, so only a successful announcement shows that it has recovered.
+        """
         if self._refused is not None:
             await self._broker.announce([[self._refused]])
             self._refused = None
 
     async def _lead(self, lead: Leadership) -> None:
-        """Announce until the broker or the database is away."""
+        """Announce until the broker or the database becomes unavailable."""
         self._forget()
         await self._await_all_read(lead)
         while True:
@@ -134,7 +142,7 @@ class Publisher:
                 await self._pace(looked_at)
 
     async def _end_round(self, lead: Leadership) -> None:
-        """Every lane was seen."""
+        """Finish a pass over all endpoints."""
         if self._stale_before is not None:
             self._stale_before = None
             self._tell(Loop.SWEEP, self._news)
@@ -144,19 +152,19 @@ class Publisher:
         self._news, self._looking = 0, 0.0
 
     async def _await_all_read(self, lead: Leadership) -> None:
-        """An earlier leader may have announced what is still unread: with that unread, a sweep stands down."""
+        """Wait until the previous leader's announcements have been read, so that they are not duplicated."""
         while self._tuning.stands_down:
             standing = await self._broker.standing()
-            # before the wait: what is unread may be for this process to read
+            # Do this before waiting, because this process may be the one that has to read them.
             self._mode.served(Loop.PUBLISHER)
             if not standing.unread:
                 return
-            await lead.seconds_to_next_due()  # a word to the database
+            await lead.seconds_to_next_due()  # Keep the leader's session alive.
             self._tell(Loop.SWEEP)
             await self._ambient.sleep(LONGEST_PAUSE_SECONDS)
 
     async def _announce(self, lead: Leadership, now: float) -> bool:
-        """Look at the next lanes and announce what is news of them; answers whether anything was."""
+        """Scan the next endpoints and announce their new deliveries. Return whether there were any."""
         look = await lead.look(after=self._after, most_of_a_lane=MOST_OF_A_LANE)
         self._looking += self._ambient.monotonic() - now
         if look.is_unmarked:
@@ -175,7 +183,7 @@ class Publisher:
         return bool(fresh)
 
     async def _rest(self, lead: Leadership) -> None:
-        """Nothing of all lanes was news: sleep until something may be."""
+        """Sleep until there may be something new to announce."""
         if self._announced.size:
             await self._alarm.wait(min(max(self._pause, LOOKING_SHARE * self._looking), SPEAKS_SECONDS))
             self._pause = min(2 * self._pause, LONGEST_PAUSE_SECONDS)
@@ -187,7 +195,7 @@ class Publisher:
         await self._alarm.wait(longest if seconds is None else min(max(seconds, PACE_SECONDS), longest))
 
     async def _look_for_lost(self) -> None:
-        """Have what was announced long ago announced again in the next round, and all of it if the broker is empty."""
+        """Make the next round repeat old announcements, or all of them if the broker is empty."""
         now = self._ambient.monotonic()
         if not self._announced.size or now < self._stood_at + STANDING_SECONDS:
             return
@@ -197,7 +205,7 @@ class Publisher:
             self._stale_before = now
             return
         waits = standing.unread_seconds if self._tuning.stands_down else 0.0
-        if waits < 0:  # nobody knows what stands there
+        if waits < 0:  # The age of the unread messages is unknown.
             self._tell(Loop.SWEEP)
             return
         self._stale_before = now - waits - self._tuning.sweep_seconds

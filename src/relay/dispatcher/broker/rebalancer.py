@@ -1,8 +1,8 @@
-"""What a consumer holds of a lane beyond what it has use for, and passes on to the others of its fleet.
+"""Choose the held deliveries that a consumer passes on to other dispatchers.
 
-Owns how much is kept and how often the rest goes on; announcing it is the consumer's. Invariant: what two windows here
-take is kept, nothing is passed on where nobody else is, and of one lane something is passed on a few times at first and
-then once in `LONGEST_PASS_SECONDS`, so a fleet whose windows are all full does not pass it round.
+The consumer keeps two concurrency windows of deliveries per endpoint, or all of them if it is the only dispatcher.
+Handoffs for an endpoint back off to one per `MAX_PAUSE_SECONDS`, so deliveries do not circulate quickly when every
+dispatcher is full.
 """
 
 from __future__ import annotations
@@ -13,26 +13,24 @@ from uuid import UUID
 from relay.dispatcher.pipeline.endpoint_queues import Lanes
 
 KEPT_WINDOWS = 2
-"""How many windows of a lane's deliveries are kept for it here. As much is announced for each dispatcher."""
+"""Windows of deliveries to keep per endpoint. The publisher announces this many for each dispatcher."""
 
 PASS_SECONDS, LONGEST_PASS_SECONDS = 0.1, 2.0
-"""For how long nothing more of a lane is passed on after something was: doubling up to the longest while there is
-always something to pass on."""
+"""Bounds of the pause between handoffs for one endpoint. The pause doubles while a surplus remains."""
 
 
 class Surplus:
-    """What of the lanes is for others, who may have room for it: what two windows here do not take.
-    Times are this process's monotonic seconds."""
+    """The selector of surplus deliveries for other dispatchers. Times are monotonic seconds."""
 
     def __init__(self, lanes: Lanes) -> None:
         self._lanes = lanes
         self.is_wanted = False
-        """Whether there is another dispatcher, which may have room."""
+        """Whether another dispatcher is running."""
         self._pauses: dict[UUID, tuple[float, float]] = {}
-        """Of a lane from which something was passed on: until when nothing more is, and how long that pause is."""
+        """The end time and length of each endpoint's latest pause."""
 
     def of(self, left_over: Iterable[tuple[UUID, UUID]], now: float) -> list[UUID]:
-        """What to pass on now of what is left over, in the order in which it is to be claimed."""
+        """Return the held deliveries to pass on now, in claim order."""
         if not self.is_wanted:
             return []
         by_lane: dict[UUID, list[UUID]] = {}
@@ -47,7 +45,7 @@ class Surplus:
         return passed
 
     def _is_over(self, endpoint: UUID, now: float) -> bool:
-        """Whether the lane's pause is over; then the next one begins."""
+        """Start the endpoint's next pause if the previous one has ended. Return whether it had."""
         until, pause = self._pauses.get(endpoint, (now, PASS_SECONDS / 2))
         if now < until:
             return False

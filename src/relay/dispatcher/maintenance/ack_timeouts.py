@@ -1,8 +1,7 @@
-"""The reconciler: sends again what was received and then not acked, and gives up what never is.
+"""Resend deliveries that were received but not acknowledged in time, and eventually dead-letter them.
 
-Owns one loop. What is behind its deadline has neither an ack nor a retry to come; nobody else would ever touch it.
-Invariant: an ack that is missing is asked for within `EVERY_SECONDS` of its deadline, of the endpoint that owes it and
-of no other, and no more often than the generations allow.
+These deliveries have no retry scheduled, so no other loop handles them. Each is resent to its own endpoint within
+`MAX_INTERVAL_SECONDS` of its deadline, for up to `MAX_GENERATIONS` generations.
 """
 
 from __future__ import annotations
@@ -14,16 +13,16 @@ from relay.domain.telemetry.events import DeadLettered, Listener, Loop, LoopSucc
 from relay.store.queue.acks import Acks
 
 EVERY_SECONDS, LEAST_SECONDS = 5.0, 0.25
-"""Between two rounds: a quarter of the deadline, within these bounds."""
+"""Bounds of the interval between rounds, which is a quarter of the ack deadline."""
 
 BATCH = 500
 
 MOST_GENERATIONS = 12
-"""Generations that a delivery may have without an ack, from the last one on that a person asked for."""
+"""Maximum generations without an ack, counted from the last manual re-drive."""
 
 
 class Reconciler:
-    """Reconciles for the whole installation; any number may run beside each other."""
+    """The loop that handles ack timeouts for the whole installation. Several can run concurrently."""
 
     def __init__(self, *, acks: Acks, deadline_seconds: float, alarm: Alarm, ambient: Ambient, emit: Listener) -> None:
         self._acks = acks
@@ -34,7 +33,7 @@ class Reconciler:
         self._emit = emit
 
     async def run(self) -> None:
-        """Reconcile until cancelled. Raises `StoreUnavailable`."""
+        """Run until canceled. Raises `StoreUnavailable`."""
         while True:
             done = await self._acks.reconcile(
                 batch=BATCH, deadline_seconds=self._deadline_seconds, most_generations=MOST_GENERATIONS

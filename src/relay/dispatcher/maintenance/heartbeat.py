@@ -1,7 +1,4 @@
-"""The heartbeat: tells the database that this dispatcher is there, for the gateways' readiness, and compares clocks.
-
-Owns one loop. Invariant: it goes on as long as the database takes its reports.
-"""
+"""Record that this dispatcher is alive, for the gateways' readiness checks, and measure clock skew."""
 
 from __future__ import annotations
 
@@ -16,7 +13,7 @@ from relay.store.maintenance.health import Health
 
 
 class Heartbeat:
-    """Beats for one process. `meet` is told how many dispatchers there are, if anybody asks."""
+    """One process's heartbeat loop. It passes the number of live dispatchers to `on_dispatcher_count`, if given."""
 
     def __init__(
         self,
@@ -36,7 +33,7 @@ class Heartbeat:
         self._meet = meet
 
     async def run(self) -> None:
-        """Beat until cancelled. Raises `StoreUnavailable`."""
+        """Run until canceled. Raises `StoreUnavailable`."""
         while True:
             asked = self._ambient.now()
             theirs = await self._store.beat(self._process, health.DISPATCHER)

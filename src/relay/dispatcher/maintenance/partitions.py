@@ -1,7 +1,7 @@
-"""The maintainer: makes the day partitions ahead of time, and drops the days of attempts that are over.
+"""Create daily partitions in advance and drop expired partitions of attempts.
 
-Owns one loop: at start and then each minute. Invariant: while one dispatcher runs, tomorrow's partitions exist today,
-and no day of attempts outlives its window by more than what others' locks cost.
+The loop runs at startup and then every minute. While any dispatcher runs, tomorrow's partitions exist, and only lock
+contention can keep attempts past their retention period.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ from relay.store.maintenance.health import Health
 from relay.store.maintenance.retention import Retention
 
 EVERY_SECONDS = 60.0
-"""There is rarely anything to do, and finding that out costs little; a loop that is silent for long looks dead."""
+"""There is rarely work to do, but the check is cheap, and a loop that reports rarely appears stalled."""
 DAYS_AHEAD = 14
 REST_SECONDS = 0.2
-"""Between two days that are dropped, for each of which whoever reads all days waits a moment."""
+"""Pause between partition drops. Each drop briefly blocks queries that read all partitions."""
 
 
 class Maintainer:
-    """Maintains for the whole installation; any number may run beside each other."""
+    """The loop that maintains partitions for the whole installation. Several can run concurrently."""
 
     def __init__(
         self, *, store: Health, retention: Retention, attempts_days: float, ambient: Ambient, emit: Listener
@@ -35,8 +35,11 @@ class Maintainer:
         self._emit = emit
 
     async def run(self) -> None:
-        """Maintain until cancelled. Raises `StoreUnavailable`, but for `StoreBusy`: where a lock is not to be had, the
-        next round will do, since each try holds up whoever reads all days. A loop that never succeeds is silent."""
+        """Run until canceled. Raises `StoreUnavailable`, except for `StoreBusy`.
+
+        A step that cannot get its lock waits for the next round, because each try blocks queries that read all
+        partitions. Such a round does not report success.
+        """
         while True:
             made = await self._tried(self._store.ensure_partitions(DAYS_AHEAD))
             dropped = await self._tried(self._dropped())
@@ -53,7 +56,7 @@ class Maintainer:
         return count
 
     async def _tried(self, step: Awaitable[int]) -> int | None:
-        """What a step answers, None where others' locks were in its way."""
+        """Return the step's result, or None if it could not get a lock."""
         try:
             return await step
         except StoreBusy as fault:

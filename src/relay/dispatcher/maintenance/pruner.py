@@ -1,10 +1,8 @@
-"""The pruner: removes what is no longer kept.
+"""Delete data that is past its retention period.
 
-Owns one loop. Names go within a minute of their end. Old events are looked at when it starts and each hour: dead
-letters that waited too long are given up, events that are over go from the journal, and then what belongs to them goes;
-secrets that nothing can need any more are forgotten.
-Invariant: whatever it removes goes in steps short enough to be in nobody's way, and what it leaves where it is stopped
-is what the next round goes on from.
+Idempotency keys are deleted within a minute of expiring. At startup and then hourly, the pruner expires old dead
+letters, removes finished events from the journal, deletes their related rows, and deletes unused secrets. It works in
+short steps to avoid blocking other queries, and the next round resumes interrupted work.
 """
 
 from __future__ import annotations
@@ -22,13 +20,13 @@ BATCH = 1000
 SWEEP_BATCH = 500
 SECRET_BATCH = 200
 SECRET_GRACE_SECONDS = 3600.0
-"""How long a secret stays that nothing signs with: whoever is at it with an older view is done by then."""
+"""How long an unused secret is kept, so that processes with an older view can finish using it."""
 RESTS = 2.0
-"""How much longer it rests after a step of the sweep than that took: there is no hurry, and others have work to do."""
+"""Pause after each sweep step, as a multiple of its duration, to leave capacity for other work."""
 
 
 class Pruner:
-    """Prunes for the whole installation; any number may run beside each other."""
+    """The loop that applies retention for the whole installation. Several can run concurrently."""
 
     def __init__(self, *, store: Retention, windows: Windows, ambient: Ambient, emit: Listener) -> None:
         self._store = store
@@ -38,8 +36,10 @@ class Pruner:
         self._is_held_up = False
 
     async def run(self) -> None:
-        """Prune until cancelled. Raises `StoreUnavailable`, but for `StoreBusy` while old events are pruned: they are
-        tried again in a minute."""
+        """Run until canceled. Raises `StoreUnavailable`.
+
+        `StoreBusy` during the hourly steps is not raised. They are retried a minute later.
+        """
         due = self._ambient.monotonic()
         while True:
             await self._names()
@@ -57,7 +57,7 @@ class Pruner:
                 return
 
     async def _old(self) -> bool:
-        """Everything about old events and secrets; whether nothing was in the way of any of it."""
+        """Run the hourly steps. Return whether all of them completed without lock contention."""
         free = True
         for step in (self._expire, self._prune, self._sweep, self._forget):
             try:
@@ -80,7 +80,7 @@ class Pruner:
                 return
 
     async def _prune(self) -> None:
-        """Look at each old day; one that is in use keeps no other from being looked at. Raises `StoreBusy`."""
+        """Prune each old journal partition. If any was locked, raise `StoreBusy` after trying the rest."""
         busy: list[StoreBusy] = []
         shortest = min(self._windows.delivered_days, self._windows.dead_days)
         for day in await self._store.days_to_prune(shortest):

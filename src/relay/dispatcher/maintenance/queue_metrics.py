@@ -1,8 +1,7 @@
-"""The reporter: measures the queue for the gauges, in one process at a time.
+"""Measure the queue for the gauges, in one process at a time.
 
-Owns the reporting lock's loop, and keeps for the signals how old the oldest open receipts are and how many dead letters
-there came. Invariant: of all dispatchers, only the lock's holder reports, so a sum over instances
-counts each row once.
+Only the holder of the reporting lock reports, so a sum across instances counts each row once. It also stores the age of
+the oldest open receipts and the number of new dead letters, for the health signals.
 """
 
 from __future__ import annotations
@@ -17,14 +16,14 @@ from relay.store.history.signals import ADDED_UP_AT_ONCE, Signals
 from relay.store.maintenance.health import REPORTING_EVERY_SECONDS, Health, Promises, Reporting
 
 EVERY_SECONDS, LONGEST_SECONDS = REPORTING_EVERY_SECONDS, 30.0
-"""The longest rest is shorter than the server bears with a silent holder of the lock."""
+"""The maximum is shorter than the idle timeout of the session that holds the lock."""
 
 KEPT_EVERY_SECONDS = 60.0
-"""How often it is kept how old the oldest open receipts are."""
+"""Interval between stored samples of the age of the oldest open receipts."""
 
 
 class Reporter:
-    """Reports for one process, while it holds the lock."""
+    """The loop that reports queue metrics while this process holds the reporting lock."""
 
     def __init__(
         self, *, store: Health, signals: Signals, promises: Promises, ambient: Ambient, emit: Listener
@@ -36,7 +35,7 @@ class Reporter:
         self._emit = emit
 
     async def run(self) -> None:
-        """Try for the lock, then report while holding it, until cancelled. Raises `StoreUnavailable`."""
+        """Try to take the lock, and report while holding it, until canceled. Raises `StoreUnavailable`."""
         while True:
             async with self._store.reporting() as reporting:
                 if reporting is not None:
@@ -63,7 +62,7 @@ class Reporter:
             self._emit(ReportingEnded())
 
     async def _rest(self, reporting: Reporting, seconds: float) -> None:
-        """Until the next measurement, or until the lock is gone: from then on another one reports."""
+        """Wait until the next measurement is due or the lock is lost."""
         waits = [asyncio.ensure_future(each) for each in (self._ambient.sleep(seconds), reporting.lost())]
         try:
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)

@@ -1,7 +1,7 @@
-"""The reaper: returns to their lanes the deliveries whose holder has died, and buries what removed endpoints are owed.
+"""Requeue deliveries whose lease has expired, and dead-letter the pending deliveries of removed endpoints.
 
-Owns one loop. Invariant: a lease that has run out is taken back within `EVERY_SECONDS`, without any traffic needed;
-beside an old snapshot, where each look steps over the leases of all that was delivered since, within `LONGEST_SECONDS`.
+An expired lease is reaped within `INTERVAL_SECONDS`, even without traffic. While an old snapshot is open, each query
+must skip the dead rows of every delivery since then, and the interval grows up to `MAX_INTERVAL_SECONDS`.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ BATCH = 500
 
 
 class Reaper:
-    """Reaps for the whole installation; any number may run beside each other."""
+    """The loop that reaps expired leases for the whole installation. Several can run concurrently."""
 
     def __init__(self, *, queue: Queue, alarm: Alarm, ambient: Ambient, emit: Listener) -> None:
         self._queue = queue
@@ -28,7 +28,7 @@ class Reaper:
         self._emit = emit
 
     async def run(self) -> None:
-        """Reap until cancelled. Raises `StoreUnavailable`."""
+        """Run until canceled. Raises `StoreUnavailable`."""
         before = 0.0
         while True:
             began = self._ambient.monotonic()
@@ -47,7 +47,7 @@ class Reaper:
                 await self._ambient.sleep(rest)
 
     async def _reap(self) -> int:
-        """Reap a batch; one by one if the database refuses the record of an attempt among them."""
+        """Reap a batch. If the database rejects one of its attempt records, reap the deliveries one at a time."""
         try:
             return await self._queue.reap(batch=BATCH)
         except StoreRefused as fault:
@@ -58,7 +58,7 @@ class Reaper:
         return reaped
 
     async def _reap_one(self) -> int:
-        """Reap one delivery, without its record if that is refused: else it would keep all others from coming back."""
+        """Reap one delivery. Omit its attempt record if that is rejected, so that it cannot block the others."""
         try:
             return await self._queue.reap(batch=1)
         except StoreRefused:

@@ -1,8 +1,7 @@
-"""The condenser: makes the days of the signals of their minutes, and lets both go.
+"""Roll up per-minute signal statistics into daily rows, and delete expired rows of both kinds.
 
-Owns one loop: at start and then each hour. It is no part of the pruner's, so that a round that fails does not
-stop retention; the two take turns on one connection. Invariant: a day that is over is made within the hour,
-while one dispatcher runs.
+The rollup runs at startup and then hourly. It shares a connection with the pruner but is a separate loop, so that its
+failures do not stop retention.
 """
 
 from __future__ import annotations
@@ -12,15 +11,15 @@ from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.store.history.signal_rollup import SignalDays
 
 EVERY_SECONDS = 60.0
-"""A loop that is silent for long looks dead."""
+"""Interval between success reports. A loop that reports rarely appears stalled."""
 DAYS_EVERY_SECONDS = 3600.0
-"""Whether a day is made is seen by counting its minutes, of all tenants: too much for each minute."""
+"""Finding the days to roll up counts every tenant's per-minute rows, which is too expensive to do each minute."""
 BATCH = 1000
-"""So many rows of a kind go at once."""
+"""Maximum rows of each kind deleted at once."""
 
 
 class Condenser:
-    """Condenses for the whole installation; any number may run beside each other."""
+    """The loop that rolls up statistics for the whole installation. Several can run concurrently."""
 
     def __init__(self, *, days: SignalDays, ambient: Ambient, emit: Listener) -> None:
         self._days = days
@@ -28,7 +27,7 @@ class Condenser:
         self._emit = emit
 
     async def run(self) -> None:
-        """Condense until cancelled. Raises `StoreUnavailable`."""
+        """Run until canceled. Raises `StoreUnavailable`."""
         due = self._ambient.monotonic()
         while True:
             if self._ambient.monotonic() >= due:

@@ -1,7 +1,7 @@
-"""Boarding: from claimed deliveries to flights.
+"""Admit claimed deliveries for sending.
 
-Owns the order of what a claimed delivery must pass: its event is on the quorum, and its endpoint can be sent to. What
-fails goes back unsent. Invariant: each delivery of a claim boards or is handed back, whatever happens here.
+A delivery is admitted if its event has reached the quorum and its endpoint is usable. Every other delivery in the claim
+is released unsent, even after an exception.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ from relay.domain.runtime import Ambient
 from relay.store.queue.deliveries import Claim
 
 UNPROVEN_DELAY_SECONDS = 0.5
-"""How long a delivery waits whose event is not on the quorum yet."""
+"""Delay for a delivery whose event has not reached the quorum yet."""
 
 UNUSABLE_DELAY_SECONDS = 30.0
-"""How long a delivery waits whose endpoint cannot be sent to at present."""
+"""Delay for a delivery whose endpoint is currently unusable."""
 
 
 class Boarding:
-    """Boards for one process."""
+    """The checks between claiming a delivery and sending it."""
 
     def __init__(
         self,
@@ -47,11 +47,13 @@ class Boarding:
         self._timeline: int | None = None
 
     async def board(self, claim: Claim, asked_at: float) -> None:
-        """Board a claim that was asked for at that moment (monotonic), and launch what can be. Raises
-        `StoreUnavailable`."""
+        """Admit a claim's deliveries and start as many sends as possible. Raises `StoreUnavailable`.
+
+        `requested_at` is the monotonic time at which the claim was requested.
+        """
         claimed_at = self._ambient.monotonic()
         if claim.numbering.timeline != self._timeline:
-            # what is known of endpoints may be what only a lost server had
+            # After a failover, the cache may hold changes that only the old primary had.
             self._timeline = claim.numbering.timeline
             self._directory.forget()
         try:
@@ -82,11 +84,11 @@ class Boarding:
         self._launcher.launch()
 
     async def look_ahead(self) -> None:
-        """Nothing was there to board: find out what may board later. Raises `StoreUnavailable`."""
+        """Update the known replication progress after an empty claim. Raises `StoreUnavailable`."""
         await self._proofs.look_ahead()
 
     def give_up(self, claim: Claim) -> None:
-        """Hand a whole claim back, because this process stops."""
+        """Release a whole claim because the process is stopping."""
         self._hand_back(claim.deliveries, HandBackReason.DRAINING, 0.0)
 
     def _hand_back(self, deliveries: Sequence[ClaimedDelivery], reason: HandBackReason, delay_seconds: float) -> None:

@@ -1,8 +1,7 @@
-"""The claimer: takes what is due, a little ahead of what can be sent.
+"""Claim due deliveries, slightly ahead of the capacity to send them.
 
-Owns the cursors over the lanes and the pace. Which rows a claim takes is the store's statement; what is done with them
-`boarding`'s. Invariant: a claim is asked for only when a wake-up, a permit, a due time or the poll calls for one, so
-an idle dispatcher asks once per poll.
+The claimer keeps the round-robin cursor over endpoints and paces the claims. It claims only after a notification, a
+freed slot, a due time or the poll interval, so an idle dispatcher claims once per poll.
 """
 
 from __future__ import annotations
@@ -30,19 +29,24 @@ from relay.domain.telemetry.events import (
 from relay.store.queue.deliveries import FIRST_LANE, Allowance, Claim, Queue
 
 PACE_SECONDS = 0.010
-"""The shortest time between two claims of which the first was not full. Under load it makes claims of many rows from
-wake-ups for few; a fresh event in a quiet system does not wait for it."""
+"""Minimum time from a partial claim to the next claim.
+
+Under load, this merges many notifications into large claims. An event in an idle system is not delayed.
+"""
 
 
 CONTENDED_SECONDS = 0.003
-"""The same where somebody else was just taking from an open lane: that is over in some milliseconds."""
+"""Replaces `PACE_SECONDS` when another dispatcher was claiming from an endpoint, which takes a few milliseconds."""
 
 
 SLOW_SECONDS, SLOW_SECONDS_PER_ROW = 0.030, 0.000_150
-"""A claim that takes longer passes over much that is no longer pending and cannot be cleaned away: somewhere a
-transaction keeps an old snapshot open. Those after it are narrow, until another wide one is no more than a fortieth of
-the time: it holds its lanes against the other processes all the while. Of the last two wide ones the shorter counts for
-that: a single long one met a process or a database that stood still, which is when rows come late."""
+"""The threshold for a slow claim.
+
+A slow claim is skipping dead rows that cannot be vacuumed, because some transaction holds an old snapshot. The
+following claims use the narrow scan. A wide scan locks its endpoints against other processes, so wide scans are limited
+to a fortieth of the time. The shorter of the last two is used for that calculation. A single slow one usually means
+that the process or the database stalled, which is also when rows arrive late.
+"""
 NARROW_SECONDS, NARROW_FOR_EACH = 2.0, 40.0
 
 
@@ -52,7 +56,7 @@ def _always() -> bool:
 
 @dataclass(frozen=True, slots=True)
 class ClaimTuning:
-    """`batch` rows at the most per claim, a lease of `lease_seconds`, a poll each `poll_seconds` when idle."""
+    """The maximum rows per claim, the lease duration, and the poll interval when idle."""
 
     batch: int
     lease_seconds: float
@@ -60,7 +64,7 @@ class ClaimTuning:
 
 
 class Claimer:
-    """Claims for one process."""
+    """The loop that claims deliveries for one process."""
 
     def __init__(
         self,
@@ -87,8 +91,10 @@ class Claimer:
         self._narrow_until = self._wide_took = 0.0
 
     async def run(self, goes_on: Callable[[], bool] = _always) -> None:
-        """Claim what is due until cancelled, or as long as it `goes_on`. Raises `StoreUnavailable`; what was claimed
-        before stays under way."""
+        """Claim due deliveries until canceled or `should_continue` returns false.
+
+        Raises `StoreUnavailable`, which does not affect deliveries in flight.
+        """
         while goes_on():
             await self.await_room()
             self._alarm.reset()
@@ -100,7 +106,7 @@ class Claimer:
                 await self.pace(asked_at, claim)
 
     async def take(self, announced: Sequence[UUID] | None = None) -> Claim:
-        """One claim, of these or of the next lanes, boarded. Raises `StoreUnavailable`."""
+        """Claim and admit one batch, from `announced` or else from the next endpoints. Raises `StoreUnavailable`."""
         asked_at = self._ambient.monotonic()
         claim = await self._asked(announced)
         if announced is None:
@@ -119,12 +125,14 @@ class Claimer:
         return claim
 
     async def strangers(self, announced: Sequence[UUID]) -> int:
-        """How many of these are no deliveries of this installation. Raises `StoreUnavailable`."""
+        """Count the ids that are not deliveries of this installation. Raises `StoreUnavailable`."""
         return len(await self._queue.strangers(announced))
 
     async def mark_closed(self, after: UUID) -> None:
-        """Tell of the closed lanes behind `after` in which something is due, and take nothing. Raises
-        `StoreUnavailable`."""
+        """Record the blocked endpoints after `after` that have due deliveries, without claiming any.
+
+        Raises `StoreUnavailable`.
+        """
         self._tell_closed(
             await self._queue.claim_due(
                 after=after,
@@ -136,13 +144,15 @@ class Claimer:
         )
 
     def _has_seen_every_lane_empty(self, claim: Claim) -> bool:
-        """Whether no lane had anything to claim since something was claimed, or since the last rest. A lane from which
-        somebody else was just claiming may have more."""
+        """Return whether every endpoint was found empty since the last nonempty claim or idle wait.
+
+        An endpoint that another dispatcher was claiming from does not count as empty.
+        """
         if claim.deliveries or claim.contended:
             self._empty_rounds = 0
             return False
         if claim.resume_after != FIRST_LANE:
-            # lanes by the hundred: one claim sees a part of them, and it began somewhere among them
+            # With hundreds of endpoints, one claim covers only some. Two wraparounds guarantee a full pass.
             self._empty_rounds += claim.came_around
             if self._empty_rounds < 2:
                 return False
@@ -150,7 +160,7 @@ class Claimer:
         return True
 
     async def _asked(self, announced: Sequence[UUID] | None) -> Claim:
-        """Ask for a claim. A stop lets it finish and hands back what it took: nobody else knows of those leases."""
+        """Run a claim. If canceled, let it finish and release its leases, which nothing else knows about."""
         asking = asyncio.ensure_future(self._claim(announced))
         try:
             return await asyncio.shield(asking)
@@ -193,9 +203,11 @@ class Claimer:
             self._emit(DeferralsRecorded(claim.deferrals))
 
     async def _rest(self) -> None:
-        """Nothing is due in any lane: sleep until something may be. What is due by now and was not given (somebody else
-        holds the rows, say) is asked for again after the usual pace. Where claims are narrow, that would be asked in
-        vain for long: the poll will do."""
+        """Sleep until a delivery may be due.
+
+        Deliveries that are due but were not claimed, such as locked rows, are retried after `PACE_SECONDS`. In narrow
+        mode, such retries could stay empty for a long time, so wait for the poll interval instead.
+        """
         if self._is_narrow:
             await self._alarm.wait(self._tuning.poll_seconds)
             return
@@ -204,7 +216,7 @@ class Claimer:
         await self._alarm.wait(poll if seconds is None else min(max(seconds, PACE_SECONDS), poll))
 
     async def pace(self, asked_at: float, claim: Claim) -> None:
-        """Let a moment pass since a claim that was not full was asked for."""
+        """Wait for the minimum interval after a partial claim."""
         seconds = CONTENDED_SECONDS if claim.contended else PACE_SECONDS
         left = asked_at + seconds - self._ambient.monotonic()
         if left > 0:
@@ -212,16 +224,16 @@ class Claimer:
 
     @property
     def room(self) -> int:
-        """How many more may be claimed: outcomes that wait to be written count as if they were still under way."""
+        """How many more deliveries may be claimed. Unwritten outcomes count as in flight."""
         return self._flights.room - self._recorder.unwritten
 
     @property
     def batch(self) -> int:
-        """What the next claim takes at the most."""
+        """The maximum size of the next claim."""
         return max(1, min(self._tuning.batch, self.room))
 
     async def await_room(self) -> None:
-        """Return once it is worth claiming."""
+        """Wait until there is capacity for half a batch."""
         wanted = max(1, self._tuning.batch // 2)
         if self.room >= wanted:
             return

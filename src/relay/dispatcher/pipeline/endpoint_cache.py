@@ -1,8 +1,7 @@
-"""The directory: what this process knows of endpoints, by id and revision.
+"""Cache endpoint configuration by id and revision.
 
-Owns the cache. A claim names the revision that each of its deliveries needs, so an entry is good until a claim names a
-newer one, and a change of an endpoint holds from the next claim on. Invariant: no flight leaves with an address older
-than its claim.
+Each claim returns its endpoints' current revisions, and an entry is reloaded when a claim has a newer one. A delivery
+is therefore never sent with configuration older than its claim.
 """
 
 from __future__ import annotations
@@ -18,12 +17,12 @@ from relay.store.endpoints.config import Destinations
 from relay.transports.registry import Prepared
 
 ADDRESSES_KEPT = 20_000
-"""How many endpoints' addresses are kept; past it all are read anew."""
+"""Maximum number of cached endpoints. The cache is cleared when it would exceed this."""
 
 
 @dataclass(frozen=True, slots=True)
 class Address:
-    """An endpoint made ready to be sent to."""
+    """An endpoint's configuration, prepared for building requests."""
 
     endpoint_id: UUID
     tenant: str
@@ -36,7 +35,7 @@ class Address:
 
 @dataclass(frozen=True, slots=True)
 class Unusable:
-    """An endpoint that cannot be sent to now, and why, for people (a secret without its key, say)."""
+    """An endpoint that cannot be used now, for example because its secret cannot be decrypted."""
 
     endpoint_id: UUID
     why: str
@@ -46,7 +45,7 @@ Prepare = Callable[[Destination], Prepared]
 
 
 class Directory:
-    """The addresses that this process has read."""
+    """The endpoints that this process has loaded."""
 
     def __init__(self, destinations: Destinations, prepare: Prepare) -> None:
         self._destinations = destinations
@@ -54,7 +53,7 @@ class Directory:
         self._known: dict[UUID, Address] = {}
 
     async def addresses(self, claimed: Iterable[ClaimedDelivery]) -> Mapping[UUID, Address | Unusable]:
-        """The address of each endpoint named, at least as new as the claims say. Raises `StoreUnavailable`."""
+        """Return each delivery's endpoint, at the claimed revision or newer. Raises `StoreUnavailable`."""
         wanted: dict[UUID, int] = {}
         for delivery in claimed:
             wanted[delivery.endpoint_id] = delivery.endpoint_revision
@@ -65,7 +64,7 @@ class Directory:
         return {endpoint: unusable.get(endpoint) or self._known[endpoint] for endpoint in wanted}
 
     def forget(self) -> None:
-        """Read every address anew: after a failover a revision may be another one than before."""
+        """Empty the cache. After a failover, a revision number may refer to different configuration."""
         self._known.clear()
 
     def _knows(self, endpoint: UUID, revision: int) -> bool:

@@ -1,9 +1,9 @@
-"""Lanes, as one process sees them: how much of each is under way here, and how much may be.
+"""Track each endpoint's in-flight deliveries and concurrency window in this process.
 
-Owns the windows. A lane starts with a small window that grows with every answer and shrinks with every failure, as in
-TCP's slow start; the endpoint's `max_in_flight` bounds it, and half of the process's permits do. Lanes that did not
-answer last time or not for long, or that say nothing, are in doubt, and share half of the permits. Invariant: however
-many endpoints hang, the other half is for those that answer.
+As in TCP slow start, a window starts small, grows with each response and shrinks with each failure. It is capped by the
+endpoint's `max_in_flight` and by half of the process's slots. An endpoint is suspect if its last attempt got no
+response or it has not responded for a while. Suspect endpoints share half of the slots, so the other half stays
+available to healthy endpoints however many hang.
 """
 
 from __future__ import annotations
@@ -16,28 +16,28 @@ from uuid import UUID
 from relay.store.queue.deliveries import Allowance
 
 FIRST_WINDOW = 4
-"""What a lane may have under way before it answers for the first time."""
+"""Concurrency allowed for an endpoint before its first response."""
 
 SILENT_SECONDS = 1.0
-"""A lane that has something under way and was not heard of for so long is in doubt."""
+"""An endpoint with deliveries in flight becomes suspect after this long without a result."""
 
 STUCK_SECONDS = 0.1
-"""What waits in a lane that has been full for so long is told why."""
+"""After an endpoint's window has been full for this long, a deferral is recorded for its waiting deliveries."""
 
 CLAIM_SECONDS = 60.0
-"""More than passes between asking for a claim and launching what it gave, or giving it up."""
+"""Upper bound on the time from requesting a claim to sending or releasing its deliveries."""
 
 IDLE_SECONDS = 1.0
 IDLE_LANES = 512
-"""How long, and for how many lanes, a window is remembered while nothing is under way."""
+"""How long, and for how many endpoints, a window is kept while nothing is in flight."""
 
 
 class Lane:
-    """One endpoint's part in this process.
+    """One endpoint's concurrency state in this process.
 
-    `heard_at` is when a send last ended, or when what is under way began; `full_since` is None while its window has
-    room. `limited` tells whether the window was full when the last permit was taken: one that is not used does not
-    grow. `peak` is the most that was under way at once.
+    `last_activity_at` is when a send last finished, or when the endpoint stopped being idle. `full_since` is None while
+    the window has a free slot. `limited` is whether the last acquired slot filled the window, which grows only in that
+    case. `peak` is the highest number in flight so far.
     """
 
     __slots__ = ("doubtful", "endpoint", "full_since", "heard_at", "in_flight", "limited", "peak", "window")
@@ -53,7 +53,7 @@ class Lane:
 
 
 class Lanes:
-    """The lanes of one process that may have `limit` sends under way. Times are its monotonic seconds."""
+    """The endpoint queues of a process that allows `limit` concurrent sends. Times are monotonic seconds."""
 
     def __init__(self, limit: int) -> None:
         self._for_doubtful = max(1, limit // 2)
@@ -64,7 +64,7 @@ class Lanes:
         self._closed_at: dict[UUID, float] = {}
 
     def enter(self, endpoint: UUID, now: float) -> Lane:
-        """Take a permit of this endpoint's lane."""
+        """Take one of the endpoint's slots."""
         lane = self._lanes.get(endpoint)
         if lane is None:
             lane = self._idle.pop(endpoint) if endpoint in self._idle else Lane(endpoint)
@@ -78,7 +78,7 @@ class Lanes:
         return lane
 
     def leave(self, lane: Lane) -> None:
-        """Return a permit."""
+        """Return a slot."""
         lane.in_flight -= 1
         lane.full_since = None
         if not lane.in_flight:
@@ -88,66 +88,64 @@ class Lanes:
                 self._idle.popitem(last=False)
 
     def doubt(self, endpoints: Collection[UUID]) -> None:
-        """These did not answer last time, here or elsewhere, or not for long: one at a time, until they do."""
+        """Limit endpoints that the database reports as suspect to one send at a time, until they respond."""
         for endpoint in endpoints:
             if (lane := self._lanes.get(endpoint)) is not None and not lane.doubtful:
                 lane.doubtful = lane.limited = True
                 lane.window = 1
 
     def answered(self, lane: Lane, now: float, *, in_order: bool = True) -> None:
-        """The endpoint has just answered, whatever it said. A window that was in use grows, unless the answer had to be
-        cut off."""
+        """Record a response of any status. A full window grows, unless the response was cut off."""
         lane.doubtful = False
         lane.heard_at = now
         if in_order and lane.limited and lane.window < self._widest:
             lane.window += 1
 
     def throttled(self, lane: Lane, now: float) -> None:
-        """The endpoint wants to be left alone for a while, and is asked by one request then."""
+        """Record that the endpoint asked for a pause. Sending resumes with a single request."""
         lane.doubtful = True
         lane.heard_at = now
         lane.window = 1
 
     def failed(self, lane: Lane, now: float) -> None:
-        """The endpoint has not answered; it is remembered from now on."""
+        """Record an attempt that got no response, and halve the window."""
         lane.doubtful = True
         lane.heard_at = now
         lane.window = max(1, lane.window // 2)
 
     def shut(self, endpoint: UUID) -> None:
-        """Take nothing from this lane until `reopen`."""
+        """Stop claiming for this endpoint until `resume` is called."""
         self._shut.add(endpoint)
 
     def reopen(self, endpoint: UUID) -> None:
-        """The database keeps the lane closed itself from now on."""
+        """Remove the local pause, once the database enforces the block."""
         self._shut.discard(endpoint)
 
     def close(self, endpoints: Collection[UUID], now: float) -> None:
-        """The database has closed these lanes by now: what was claimed before is not to be sent."""
+        """Record that the database has blocked these endpoints. Deliveries claimed earlier must not be sent."""
         if endpoints:
             recent = {each: at for each, at in self._closed_at.items() if now - at < CLAIM_SECONDS}
             self._closed_at = {**recent, **dict.fromkeys(endpoints, now)}
 
     def is_closed_since(self, endpoint: UUID, asked_at: float) -> bool:
-        """Whether this lane was closed after a claim was asked for."""
+        """Return whether the endpoint was blocked after a claim was requested."""
         return bool(self._closed_at) and self._closed_at.get(endpoint, -math.inf) >= asked_at
 
     def is_shut(self, endpoint: UUID) -> bool:
-        """Whether an answer has closed this lane and the database may not know of it yet."""
+        """Return whether a response has blocked the endpoint and may not be recorded in the database yet."""
         return endpoint in self._shut
 
     def has_room(self, endpoint: UUID) -> bool:
-        """Whether this lane may have more under way here."""
         lane = self._lanes.get(endpoint)
         return endpoint not in self._shut and (lane is None or lane.in_flight < lane.window)
 
     def reach(self, endpoint: UUID) -> int:
-        """What this lane has under way here when it is full: its window, or less where the endpoint allows less."""
+        """Return the endpoint's usable concurrency: its window, or less if its own limit has kept it lower."""
         lane = self._lanes.get(endpoint) or self._idle.get(endpoint)
         return FIRST_WINDOW if lane is None else min(lane.window, lane.peak)
 
     def allowance(self, now: float) -> Allowance:
-        """What may be claimed now."""
+        """Return the limits for the next claim."""
         self._forget_idle(now)
         lanes = [each for each in (*self._lanes.values(), *self._idle.values()) if each.endpoint not in self._shut]
         in_doubt = sum(each.in_flight for each in lanes if each.doubtful or _is_silent(each, now))
@@ -168,7 +166,7 @@ class Lanes:
 
 
 def _window(lane: Lane, now: float, left: int) -> int:
-    """What the lane may have under way. One in doubt keeps what it has: more would wait behind that."""
+    """Return the endpoint's current limit. A suspect endpoint gets no extra slots if it is silent or none are left."""
     if _is_silent(lane, now) or (lane.doubtful and not left):
         return min(lane.window, lane.in_flight)
     return lane.window

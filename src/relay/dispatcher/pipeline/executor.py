@@ -1,7 +1,7 @@
-"""The launcher: makes requests of claimed deliveries, hands them to the sender, and judges what comes back.
+"""Build a request for each claimed delivery, send it, and classify the response.
 
-Owns the step between claim and record. It holds no lock and waits for nothing. Invariant: a flight that leaves here is
-launched, buried or handed back, and one that lands gives its permits back even if judging it fails.
+This module holds no locks and never waits. Every delivery is sent, dead-lettered or released. A finished delivery frees
+its slots even if classification fails.
 """
 
 from __future__ import annotations
@@ -30,19 +30,19 @@ from relay.domain.telemetry.events import DeliveryMetBug, InFlightChanged, Liste
 from relay.net import HttpSender
 
 LOCAL_DELAY_SECONDS = 1.0
-"""How long a delivery waits that this machine could not send."""
+"""Delay for a delivery that could not be sent because of a local error."""
 
 TOLD_EVERY_SECONDS = 10.0
-"""How often trouble of this machine is told of while it lasts: every delivery meets it again each second."""
+"""Minimum interval between log lines about local send failures, which recur every second for each delivery."""
 
 ABORTED_DELAY_SECONDS = 30.0
-"""How long a delivery waits whose request could not be made: a bug does not go away within a second."""
+"""Delay for a delivery whose request could not be built. It is long because a bug is likely to recur."""
 
 Landing = tuple[Flight, SendFacts]
 
 
 class Launcher:
-    """Launches and lands the `flights` of one process. `sender` is given once it exists, before the first launch."""
+    """The step between claiming and recording. Set `sender` before the first send."""
 
     def __init__(
         self,
@@ -67,9 +67,9 @@ class Launcher:
         self.sender: HttpSender[Flight] | None = None
 
     def launch(self) -> None:
-        """Hand to the sender what is waiting, as far as the process's limit allows."""
+        """Submit waiting deliveries to the sender, up to the process's concurrency limit."""
         assert self.sender is not None, "the sender is set before anything is claimed"
-        # what is not sent after all leaves its place to the next
+        # Loop, because an unsendable delivery leaves its slot to the next one.
         while ready := self.flights.ready():
             self._launch(ready)
 
@@ -80,7 +80,7 @@ class Launcher:
             drawn = entropy[place * TRACE_ENTROPY_BYTES : (place + 1) * TRACE_ENTROPY_BYTES]
             try:
                 request = self._request(flight, drawn)
-            except Exception as fault:  # noqa: BLE001 - one flight's bug must not keep the others on the ground
+            except Exception as fault:  # noqa: BLE001 - one delivery's bug must not block the others
                 self._abort(flight, fault)
                 continue
             if request is not None:
@@ -90,7 +90,7 @@ class Launcher:
             self._emit(InFlightChanged(self.flights.launched))
 
     def _request(self, flight: Flight, entropy: bytes) -> OutboundRequest | None:
-        """The request of a flight that is launched with it; None for one that must not be sent."""
+        """Build the request and mark the delivery as started. Return None if it must not be sent."""
         now = self._ambient.monotonic()
         if self._grounded(flight, now):
             return None
@@ -104,18 +104,18 @@ class Launcher:
         assert self.sender is not None, "the sender is set before anything is claimed"
         try:
             self.sender.submit(requests)
-        except Exception as fault:  # noqa: BLE001 - permits are returned whatever happens to their flights
+        except Exception as fault:  # noqa: BLE001 - the slots must be freed after any error
             for flight, _ in requests:
                 self._abort(flight, fault)
 
     def _abort(self, flight: Flight, fault: Exception) -> None:
-        """Give up on a flight that a bug has stopped: its permits and its lease go back, and the bug is told."""
+        """Release the delivery's slots and lease after an unexpected exception, and log the exception."""
         self.flights.land(flight)
         self._recorder.hand_back([flight.lease], HandBackReason.LOCAL, ABORTED_DELAY_SECONDS)
         self._emit(DeliveryMetBug(flight.claimed.id, flight.address.consumer, fault))
 
     def landed(self, landings: Sequence[Landing]) -> None:
-        """Judge what came back, pass it on to be recorded, and launch what waited for the permits."""
+        """Classify the results, pass them to the recorder, and send the deliveries that were waiting for slots."""
         now = self._ambient.monotonic()
         for flight, facts in landings:
             if flight.landed:
@@ -123,7 +123,7 @@ class Launcher:
             self.flights.land(flight)
             try:
                 self._judge(flight, facts, _instant(flight, now))
-            except Exception as fault:  # noqa: BLE001 - one flight's bug must not keep the others from landing
+            except Exception as fault:  # noqa: BLE001 - one delivery's bug must not block the others
                 self._emit(DeliveryMetBug(flight.claimed.id, flight.address.consumer, fault))
         self._emit(InFlightChanged(self.flights.launched))
         self.launch()
@@ -132,7 +132,7 @@ class Launcher:
 
     def _judge(self, flight: Flight, facts: SendFacts, now: datetime) -> None:
         claimed, address = flight.claimed, flight.address
-        assert flight.launched_at is not None, "only launched flights land"
+        assert flight.launched_at is not None, "only started deliveries have results"
         facts = address.ready.read(facts)
         judgement = judge(
             facts,
@@ -151,7 +151,7 @@ class Launcher:
         self._teach(flight, judgement.lane, in_order=facts.error_class is None)
 
     def _teach(self, flight: Flight, notice: LaneNotice | None, *, in_order: bool) -> None:
-        """What this process's part of the lane learns; the database hears of it with the record."""
+        """Update the endpoint's local window. The recorder updates its state in the database."""
         if notice is None or flight.lane is None:
             return
         lanes, now = self.flights.lanes, self._ambient.monotonic()
@@ -165,7 +165,7 @@ class Launcher:
             lanes.shut(flight.claimed.endpoint_id)
 
     def _tell_trouble(self, flight: Flight, detail: str) -> None:
-        """Tell at once, and while it goes on now and then, that this machine cannot send."""
+        """Log the first local send failure immediately, and later ones periodically."""
         self._failed_here += 1
         now = self._ambient.monotonic()
         if self._told_at is None or now - self._told_at >= TOLD_EVERY_SECONDS:
@@ -174,7 +174,7 @@ class Launcher:
             self._failed_here = 0
 
     def _grounded(self, flight: Flight, now: float) -> bool:
-        """Deal with a flight that must not be sent; answers whether it was one."""
+        """Release or dead-letter the delivery if it must not be sent. Return whether that happened."""
         claimed, address = flight.claimed, flight.address
         lanes = self.flights.lanes
         if lanes.is_shut(claimed.endpoint_id) or lanes.is_closed_since(claimed.endpoint_id, flight.asked_at):
@@ -186,9 +186,9 @@ class Launcher:
         elif len(claimed.payload) > self._max_payload_bytes:
             self._bury(flight, DeadReason.TOO_LARGE, "the payload is larger than RELAY_MAX_PAYLOAD_BYTES")
         elif claimed.generation_attempt > address.retry.max_attempts:
-            # ending a generation is the judge's: this one's last attempt never came to it, or fewer are allowed since
-            made = f"{claimed.generation_attempt - 1} attempts were made and {address.retry.max_attempts} are allowed"
-            why = "the last one ended without an answer on record, or the retry rule was changed"
+            # Classification normally catches this, unless the last attempt was lost or the limit was lowered.
+            made = f"{claimed.generation_attempt - 1} attempts were made and the limit is {address.retry.max_attempts}"
+            why = "the last attempt has no recorded response, or the retry policy was changed"
             self._bury(flight, DeadReason.EXHAUSTED, f"{made}: {why}")
         else:
             return False
@@ -203,6 +203,8 @@ class Launcher:
 
 
 def _instant(flight: Flight, monotonic: float) -> datetime:
-    """The database's instant at a moment of this process: this machine's own date is nobody's business here. A sender
-    whose clock is wrong still signs with the right time, and reads a date in `Retry-After` as whoever wrote it."""
+    """Convert a monotonic time to the database's clock.
+
+    Signatures and `Retry-After` dates then stay correct even if this machine's clock is wrong.
+    """
     return flight.claimed.claimed_at + timedelta(seconds=monotonic - flight.claimed_at)

@@ -1,8 +1,7 @@
-"""Flights: the deliveries that this process holds, from the claim to the answer, and the permits they take.
+"""Track the deliveries that this process holds from claim to response, and their concurrency slots.
 
-Owns the counting. A flight takes a permit of its lane when it boards and one of the process's sends when it is
-launched; `land` returns both, whatever became of it. How many permits a lane has is `lanes`' question. Invariant: the
-counts are those of the flights that are held, since nothing else changes them and landing twice changes nothing.
+A delivery takes an endpoint slot when it is admitted and a process slot when it starts. `finish` frees both and is
+idempotent. Nothing else changes the counts, so they always match the deliveries held.
 """
 
 from __future__ import annotations
@@ -17,11 +16,10 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 
 
 class Flight:
-    """One claimed delivery on its way to its address.
+    """A claimed delivery that is waiting to be sent or is being sent.
 
-    `asked_at` and `claimed_at`, between which the claim was made, and `lease_ends_at` are this process's monotonic
-    seconds; a lease of `lease_seconds` ends that long after it was asked for, or later. `launched_at` is None until the
-    sender has it; `trace_entropy` is empty as long.
+    Times are monotonic seconds. The claim happened between `requested_at` and `claimed_at`, so the lease lasts at least
+    until `lease_ends_at`. `started_at` is None and `trace_entropy` is empty until the send starts.
     """
 
     __slots__ = (
@@ -54,14 +52,14 @@ class Flight:
 
     @property
     def lease(self) -> tuple[UUID, UUID]:
-        """The delivery's id and the token of the claim that this flight belongs to."""
+        """The delivery id and the lease token."""
         return self.claimed.id, self.claimed.lease_token
 
 
 class Flights:
-    """All flights of one process: those waiting to be launched and those with the sender.
+    """All deliveries that one process holds.
 
-    `limit` is how many may be with the sender at once, `ahead` how many more may be claimed and wait.
+    Up to `limit` can be sent concurrently, and `prefetch` more can be claimed and waiting.
     """
 
     def __init__(self, *, limit: int, ahead: int) -> None:
@@ -70,42 +68,42 @@ class Flights:
         self._waiting: deque[Flight] = deque()
         self._launched: set[Flight] = set()
         self.landings = 0
-        """How many flights have given their permits back."""
+        """The number of deliveries that have freed their slots so far."""
         self.lanes = Lanes(limit)
 
     @property
     def launched(self) -> int:
-        """How many flights are with the sender."""
+        """The number of sends in progress."""
         return len(self._launched)
 
     @property
     def held(self) -> int:
-        """How many flights there are in all."""
+        """The number of deliveries that are waiting or being sent."""
         return len(self._launched) + len(self._waiting)
 
     @property
     def room(self) -> int:
-        """How many more may be claimed."""
+        """How many more deliveries may be claimed."""
         return self._limit + self._ahead - self.held
 
     def board(self, flights: Iterable[Flight], now: float) -> None:
-        """Take claimed deliveries in; each takes a permit of its lane."""
+        """Add claimed deliveries. Each takes one of its endpoint's slots."""
         for flight in flights:
             flight.lane = self.lanes.enter(flight.claimed.endpoint_id, now)
             self._waiting.append(flight)
 
     def ready(self) -> list[Flight]:
-        """Take out those that may be launched now, in the order they boarded. Each must be launched or landed."""
+        """Remove and return the deliveries that can start now, oldest first. The caller must start or finish each."""
         number = min(len(self._waiting), self._limit - len(self._launched))
         return [self._waiting.popleft() for _ in range(number)]
 
     def launch(self, flight: Flight, now: float) -> None:
-        """The sender has it from now on; it holds one of the process's permits."""
+        """Mark the delivery as being sent. It takes one of the process's slots."""
         flight.launched_at = now
         self._launched.add(flight)
 
     def land(self, flight: Flight) -> None:
-        """Return every permit that the flight holds."""
+        """Free the delivery's slots."""
         if flight.landed:
             return
         flight.landed = True
@@ -115,7 +113,7 @@ class Flights:
             self.lanes.leave(flight.lane)
 
     def ground(self, endpoints: Collection[UUID] | None = None) -> list[Flight]:
-        """Land everything that was not launched yet, to these endpoints or at all, and answer it."""
+        """Finish and return the deliveries that have not started, for these endpoints or for all."""
         grounded = [each for each in self._waiting if endpoints is None or each.claimed.endpoint_id in endpoints]
         self._waiting = deque(
             each for each in self._waiting if endpoints is not None and each.claimed.endpoint_id not in endpoints

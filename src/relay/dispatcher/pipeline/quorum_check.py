@@ -1,12 +1,11 @@
-"""What may be sent: nothing that a failover could still erase.
+"""Prevent sending events that a failover could still lose.
 
-Owns the dispatcher's knowledge of how far the journal is on the quorum, and the wait for more of it. Who confirms what
-is the store's question. Invariant: a delivery is sent only if a look at the standbys, after its claim or before, has
-shown its event on so many machines; and if that look was so late that its sender may have been refused meanwhile, only
-if it still bears its claim's token.
+A delivery is sent only after a check of the standbys, before or after its claim, has shown its event on a quorum of
+servers. If the confirmation came so late that the gateway may have voided the event, the delivery must also still have
+its lease token.
 
-Events older than the last proof need no other, so a backlog costs nothing, and what was confirmed before the quorum was
-lost is delivered while it is missing.
+Events older than the last confirmation need no new check. A backlog therefore adds no cost, and confirmed events are
+still delivered while the quorum is unavailable.
 """
 
 from __future__ import annotations
@@ -21,13 +20,13 @@ from relay.store.replication.quorum import VOID_AFTER_SECONDS, Horizon, Sight
 
 FIRST_PAUSE_SECONDS = 0.001
 LONGEST_PAUSE_SECONDS = 0.02
-"""Between two looks: doubling from the first to the longest."""
+"""The pause between replication checks doubles from the minimum to this maximum."""
 
 NOTHING_PROVEN = Horizon(UNNUMBERED, xid=0)
 
 
 class Proofs:
-    """The proofs of one process. `quorum` counts machines, the primary included; a batch waits `seconds` at most."""
+    """One process's view of replication progress. `quorum` includes the primary. A batch waits up to `timeout`."""
 
     def __init__(self, *, queue: Queue, quorum: int, seconds: float, ambient: Ambient, emit: Listener) -> None:
         self._queue = queue
@@ -40,9 +39,9 @@ class Proofs:
         self._missing_since: float | None = None
 
     async def sendable(self, claim: Claim, asked_at: float) -> Sequence[ClaimedDelivery]:
-        """Which of the claimed deliveries may be sent; `asked_at` is when the claim was asked for, in monotonic time.
+        """Return the claimed deliveries that may be sent. Raises `StoreUnavailable`.
 
-        Raises `StoreUnavailable`.
+        `requested_at` is the monotonic time at which the claim was requested.
         """
         if self._quorum == 1:
             return claim.deliveries
@@ -54,21 +53,21 @@ class Proofs:
         if not fresh:
             return claim.deliveries
         is_first = self._horizon.numbering != claim.numbering
-        # a server that was promoted meanwhile proves its own journal, and not what the lost one had
+        # A server promoted in the meantime confirms its own journal, not the old primary's.
         proven = await self._prove() and self._horizon.numbering == claim.numbering
         doubtful = set(fresh)
         if proven:
             elapsed = self._ambient.monotonic() - asked_at
-            # another server wrote down the ages of what it appended by another clock
+            # After a change of server, the event ages may come from another clock, so recheck every lease.
             doubtful = {each for each, age in fresh.items() if is_first or age + elapsed >= VOID_AFTER_SECONDS}
             doubtful -= await self._held([each for each in claim.deliveries if each.id in doubtful])
         return [each for each in claim.deliveries if each.id not in doubtful]
 
     async def look_ahead(self) -> None:
-        """See how far the quorum is while there is nothing to claim. Raises `StoreUnavailable`.
+        """Check replication progress while there is nothing to claim. Raises `StoreUnavailable`.
 
-        What is accepted for a full lane is claimed later, maybe when the quorum is missing; whoever was woken for it
-        knows by this that it was confirmed.
+        An event for a full endpoint is claimed later, possibly after the quorum is lost. This check lets the dispatcher
+        that was notified of the event learn that it was confirmed.
         """
         if self._quorum > 1:
             sight = await self._queue.look()
@@ -76,13 +75,13 @@ class Proofs:
                 self._learn(sight)
 
     async def _held(self, deliveries: Sequence[ClaimedDelivery]) -> set[object]:
-        """Which of these were not taken back while their proof was waited for."""
+        """Return the ids of the deliveries whose lease was not revoked during the wait."""
         if not deliveries:
             return set()
         return set(await self._queue.still_held([(each.id, each.lease_token) for each in deliveries]))
 
     async def _prove(self) -> bool:
-        """Whether everything that is committed by now is on the quorum; waits for it, but not while that is missing."""
+        """Return whether everything committed so far reaches the quorum in time. Do not wait if the quorum is lost."""
         began = self._ambient.monotonic()
         ends = began + self._seconds if self._unproven is None else began
         if self._unproven is not None and self._shows(await self._queue.look(self._unproven.log_to), self._unproven):
@@ -101,7 +100,7 @@ class Proofs:
         return True
 
     def _shows(self, sight: Sight, first: Sight) -> bool:
-        """Whether a look proves what the first one saw; on another server, the same place is another one."""
+        """Return whether `status` confirms the WAL position of `first`. Positions on different servers do not compare."""
         return sight.proves(self._quorum) and sight.horizon.numbering == first.horizon.numbering
 
     def _learn(self, proven: Sight) -> None:
@@ -112,7 +111,7 @@ class Proofs:
             self._missing_since = None
 
     def _lose(self, first: Sight, last: Sight) -> None:
-        # the oldest that is not proven is the first that will be, on the server where it is
+        # Keep the oldest unconfirmed position on the current server, because it will be confirmed first.
         if self._unproven is None or self._unproven.horizon.numbering != first.horizon.numbering:
             self._unproven = first
         if self._missing_since is None:

@@ -1,8 +1,8 @@
-"""The recorder: writes what came of attempts, many per transaction, and tells what it wrote.
+"""Write attempt outcomes to the database in batches, and emit telemetry for them.
 
-Owns the outcomes that are judged but not yet written. One batch is under way at a time; what lands meanwhile shares the
-next. Invariant: an outcome leaves the buffer only when it is written (or the database refuses even its bare form), so
-a crash or a lost connection repeats a batch and never drops one.
+One batch is written at a time, and outcomes that arrive meanwhile join the next. An outcome stays buffered until it is
+written, or until the database rejects even its minimal form. A crash of the loop or a lost connection therefore repeats
+a batch and never drops one.
 """
 
 from __future__ import annotations
@@ -53,26 +53,26 @@ from relay.store.db.errors import StoreRefused
 from relay.store.queue.deliveries import LaneMove, Queue, Recorded
 
 BATCH = 500
-"""Attempts per transaction at the most."""
+"""Maximum attempts per transaction."""
 
 QUIET_SECONDS = 30.0
-"""How long there may be nothing to write before a round without work says that the loop is there."""
+"""When idle, the loop reports success at this interval to show that it is alive."""
 
 PACE_SECONDS = 0.010
-"""The shortest time between the starts of two small batches."""
+"""Minimum time between the starts of two small batches."""
 
 SMALL = 100
-"""A batch below this size waits for its pace."""
+"""Batches below this size wait for `PACE_SECONDS`."""
 
 DETAIL_LIMIT = 500
-"""Characters of an error's text that are stored."""
+"""Maximum number of characters stored from an error message."""
 
 
 class Outcome(NamedTuple):
-    """A judged attempt that is not written yet. A tuple, since one is made per delivery.
+    """A classified attempt that has not been written yet. It is a tuple because one is created per delivery.
 
-    `accepted_at` is the event's acceptance on this process's own clock, reckoned back from the claim by the database's:
-    the date of this machine is nobody's business here. `landed_at` is when the attempt came here, by the same clock.
+    `accepted_at` and `finished_at` are monotonic times. `accepted_at` is derived from the event's age on the database's
+    clock, so this machine's wall clock does not affect it.
     """
 
     record: AttemptRecord
@@ -96,19 +96,19 @@ class Outcome(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Return:
-    """Leases to hand back unsent."""
+    """Leases to release without an attempt."""
 
     leases: tuple[tuple[UUID, UUID], ...]
     reason: HandBackReason
     delay_seconds: float
 
     def is_like(self, other: Return) -> bool:
-        """Whether both can be written together."""
+        """Return whether both can be written in one statement."""
         return (self.reason, self.delay_seconds) == (other.reason, other.delay_seconds)
 
 
 class Recorder:
-    """Records for one process."""
+    """The loop that buffers and writes one process's outcomes."""
 
     def __init__(self, *, queue: Queue, flights: Flights, alarm: Alarm, ambient: Ambient, emit: Listener) -> None:
         self._queue = queue
@@ -124,27 +124,27 @@ class Recorder:
 
     @property
     def unwritten(self) -> int:
-        """How many outcomes and returns wait to be written."""
+        """The number of buffered outcomes and releases."""
         return len(self._outcomes) + len(self._returns)
 
     def add(self, flight: Flight, facts: SendFacts, judgement: Judgement, *, wait_ms: float) -> None:
-        """Take a judged attempt; it is written soon."""
+        """Buffer a classified attempt for writing."""
         self._outcomes.append(_outcome(flight, facts, judgement, wait_ms, self._ambient.monotonic()))
         self._changed()
 
     def hand_back(self, leases: Sequence[tuple[UUID, UUID]], reason: HandBackReason, delay_seconds: float) -> None:
-        """Take leases that are given back unsent, due again after the delay."""
+        """Buffer leases for release. Their deliveries become due again after the delay."""
         self._returns.append(Return(tuple(leases), reason, delay_seconds))
         self._changed()
 
     async def run(self) -> None:
-        """Write until cancelled. Raises `StoreUnavailable`; nothing is lost by that."""
+        """Write until canceled. Raises `StoreUnavailable`, which loses no buffered outcomes."""
         while True:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(QUIET_SECONDS):
                     await self._filled.wait()
             began = self._ambient.monotonic()
-            # outcomes first: a hold must stand before deliveries of its lane are given back
+            # Write outcomes first, so that an endpoint's hold is stored before its deliveries are released.
             await self._write_outcomes()
             await self._write_returns()
             self._emit(LoopSucceeded(Loop.RECORDER))
@@ -156,7 +156,7 @@ class Recorder:
                 await self._ambient.sleep(left)
 
     async def drain(self) -> None:
-        """Return when everything taken so far is written; `run` must be running."""
+        """Wait until the buffer is empty. `run` must be running."""
         await self._emptied.wait()
 
     def _changed(self) -> None:
@@ -169,7 +169,7 @@ class Recorder:
             alike = [each for each in self._returns if each.is_like(first)]
             leases = [lease for each in alike for lease in each.leases]
             await self._queue.hand_back(leases, delay_seconds=first.delay_seconds)
-            # more may have come meanwhile
+            # More releases may have been added during the write.
             written = set(map(id, alike))
             self._returns = [each for each in self._returns if id(each) not in written]
             self._emit(DeliveriesHandedBack(len(leases), first.reason, tuple([delivery for delivery, _ in leases])))
@@ -185,11 +185,11 @@ class Recorder:
         except StoreRefused:
             await self._write_alone(batch[0])
         if pressed:
-            # the claimer counts what is unwritten against its room
+            # Unwritten outcomes count against the claimer's capacity.
             self._alarm.ring()
 
     async def _write_alone(self, outcome: Outcome) -> None:
-        """The database refused a batch: find the culprit by writing one by one, a refused one without its texts."""
+        """Write one outcome of a rejected batch. If it is also rejected, retry without the response details."""
         try:
             await self._write(await self._reconsidered([outcome]), [outcome])
         except StoreRefused:
@@ -197,16 +197,16 @@ class Recorder:
             try:
                 await self._write([outcome._replace(record=bare)], [outcome])
             except StoreRefused as fault:
-                # the reaper returns the delivery to its lane; the crash tells of it
+                # The reaper will requeue the delivery. Raising reports the error as a loop crash.
                 self._drop([outcome])
                 self._emit(DeliveryMetBug(outcome.record.delivery_id, outcome.consumer, fault))
                 raise
 
     async def _reconsidered(self, batch: list[Outcome]) -> list[Outcome]:
-        """The batch, with what was turned away for good by an endpoint that has been changed since tried again instead.
+        """Turn permanent failures into retries if their endpoint has changed since the claim.
 
-        A receiver may hold the new secret, and none but that, from the moment of the rotation's answer on, and what is
-        on its way then was signed before it. What such an answer says is about a configuration that is gone.
+        For example, a receiver may switch to a new secret as soon as it is rotated, and reject requests in flight that
+        were signed with the old one. That response says nothing about the current configuration.
         """
         doubted = {o.record.endpoint_id: o.address.revision for o in batch if _is_turned_away(o)}
         changed = await self._queue.changed_since(doubted) if doubted else set()
@@ -215,7 +215,10 @@ class Recorder:
         return [_tried_again(o) if _is_turned_away(o) and o.record.endpoint_id in changed else o for o in batch]
 
     async def _write(self, batch: list[Outcome], taken: list[Outcome]) -> None:
-        """Write a batch, drop what it was taken from, then tell: a listener's bug must not repeat what is written."""
+        """Write a batch and remove `originals` from the buffer.
+
+        Telemetry comes last, so that an exception in a listener cannot cause a second write.
+        """
         began = self._ambient.monotonic()
         recorded = await self._queue.record([outcome.record for outcome in batch])
         self._drop(taken)
@@ -229,7 +232,7 @@ class Recorder:
                 self._flights.lanes.reopen(outcome.record.endpoint_id)
 
     def _ground(self, batch: list[Outcome], recorded: Recorded) -> None:
-        """What was claimed for a lane before it closed, and is not sent yet, goes back, also what has yet to board."""
+        """Release the unsent deliveries of newly blocked endpoints, including those not yet admitted."""
         shut = recorded.shut.union(each.record.endpoint_id for each in batch if _closes_its_lane(each))
         self._flights.lanes.close(shut, self._ambient.monotonic())
         if shut and (grounded := self._flights.ground(shut)):
@@ -257,13 +260,13 @@ class Recorder:
         names = {outcome.record.endpoint_id: outcome.consumer for outcome in batch}
         for move in breakers:
             self._emit(BreakerMoved(names[move.endpoint_id], move.state, move.trips, move.cooldown_seconds))
-            # a lane that opens has more to give
+            # An unblocked endpoint may have deliveries to claim.
             self._alarm.ring()
         held: dict[UUID, float] = {}
         gone: dict[UUID, str] = {}
         for outcome in filter(_closes_its_lane, batch):
             notice, endpoint = outcome.judgement.lane, outcome.record.endpoint_id
-            assert notice is not None, "only a notice closes a lane"
+            assert notice is not None, "only endpoint feedback blocks an endpoint"
             held[endpoint] = max(held.get(endpoint, 0.0), math.inf if notice.disable else notice.hold_seconds)
             if notice.disable:
                 gone.setdefault(endpoint, outcome.record.reason or "")
@@ -287,7 +290,7 @@ def _tried_again(outcome: Outcome) -> Outcome:
         move=move,
         delay_seconds=delay_seconds,
         dead_reason=dead_reason,
-        reason=f"{outcome.record.reason}; the endpoint was changed meanwhile",
+        reason=f"{outcome.record.reason}; the endpoint was updated during the attempt",
         lane=judgement.lane,
     )
     return outcome._replace(record=record, judgement=judgement)
@@ -333,7 +336,7 @@ def _fact(outcome: Outcome, now: float) -> AttemptFact:
 def _outcome(flight: Flight, facts: SendFacts, judgement: Judgement, wait_ms: float, landed_at: float) -> Outcome:
     claimed, address = flight.claimed, flight.address
     move, delay_seconds, dead_reason = _move(judgement)
-    # by place: names would cost four times as much, for each delivery
+    # Keyword arguments would make this call four times slower, and it runs for every delivery.
     record = AttemptRecord(
         claimed.id,
         claimed.lease_token,
@@ -382,13 +385,13 @@ def _move(judgement: Judgement) -> tuple[DeliveryMove, float, DeadReason | None]
         case Bury(dead_reason=reason):
             return DeliveryMove.BURY, 0.0, reason
         case HandBack():
-            raise AssertionError("a hand-back is not an attempt")
+            raise AssertionError("a release is not an attempt")
         case verdict:
             assert_never(verdict)
 
 
 def _reason(facts: SendFacts, judgement: Judgement) -> str:
-    """Why it was not an ack: what came, what it means, and where that is the end of it, the receiver's own words."""
+    """Describe why the attempt was not an ack. For a permanent rejection, include a summary of the response body."""
     came = str(facts.status_code) if facts.status_code is not None else str(facts.error_class or "not sent")
     detail = f": {facts.detail}" if facts.detail else f" ({judgement.reason})"
     if isinstance(judgement.verdict, Bury) and judgement.reason is OutcomeReason.REJECTED:

@@ -1,6 +1,6 @@
-"""The alarm clock of the claimer: rings for a wake-up, for a permit, or when something is known to come due.
+"""Wake the claimer for a notification, a freed slot or a known due time.
 
-Owns the waiting. Invariant: a ring between two waits is not lost, and a wait ends at the latest after its limit.
+A notification between two waits is not lost.
 """
 
 from __future__ import annotations
@@ -11,8 +11,10 @@ from collections.abc import Callable
 
 
 class Alarm:
-    """Rings once for any number of reasons; `expect` sets it for later, the earliest time counts. Whatever it is told
-    is told to the one that it is given `also`."""
+    """A wakeup signal that coalesces notifications and keeps the earliest scheduled time.
+
+    Notifications are also passed to `forward_to`, if given.
+    """
 
     def __init__(self, monotonic: Callable[[], float], *, also: Alarm | None = None) -> None:
         self._monotonic = monotonic
@@ -22,14 +24,14 @@ class Alarm:
         self._news = asyncio.Event()
 
     def ring(self) -> None:
-        """End the wait that is under way, or the next one at once."""
+        """End the current wait, or make the next one return immediately."""
         self._rung = True
         self._news.set()
         if self._also is not None:
             self._also.ring()
 
     def expect(self, seconds: float) -> None:
-        """Ring in so many seconds; a wait that is under way ends then, too."""
+        """Schedule a wakeup. It also applies to a wait in progress."""
         at = self._monotonic() + seconds
         if self._expected is None or at < self._expected:
             self._expected = at
@@ -38,11 +40,11 @@ class Alarm:
             self._also.expect(seconds)
 
     def reset(self) -> None:
-        """Forget the rings so far: what they were about is being looked at now."""
+        """Clear earlier notifications. Call this just before checking for work."""
         self._rung = False
 
     async def wait(self, limit: float) -> None:
-        """Return when it rings, at an expected time, or after `limit` seconds."""
+        """Wait for a notification, the scheduled time, or `timeout` seconds."""
         deadline = self._monotonic() + limit
         while not self._rung and (left := self._until(deadline)) > 0:
             self._news.clear()
@@ -53,6 +55,6 @@ class Alarm:
             self._expected = None
 
     def _until(self, deadline: float) -> float:
-        """Seconds until the deadline or the expected time, whichever is first."""
+        """Return the time until the deadline or the scheduled wakeup, whichever is first."""
         first = deadline if self._expected is None else min(deadline, self._expected)
         return first - self._monotonic()
