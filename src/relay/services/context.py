@@ -175,7 +175,7 @@ async def known_consumer(ctx: Context, consumer: str | None) -> AsyncIterator[No
         more = ", and more at /v1/endpoints" if len(endpoints) > _MAX_SUGGESTIONS else ""
         name = ascii((consumer or "")[:MAX_ECHOED_CHARACTERS])
         raise bad_filter(
-            "consumer", f"No current or removed endpoint is named {name}. Endpoints: {names}{more}."
+            "consumer", f"No current or removed endpoint is named {name}. Endpoints: {names}{more}"
         ) from None
 
 
