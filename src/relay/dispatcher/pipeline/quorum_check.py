@@ -100,7 +100,7 @@ class Proofs:
         return True
 
     def _shows(self, sight: Sight, first: Sight) -> bool:
-        """Return whether `status` confirms the WAL position of `first`. Positions on different servers do not compare."""
+        """Return whether `status` confirms the WAL position of `first` on the same server."""
         return sight.proves(self._quorum) and sight.horizon.numbering == first.horizon.numbering
 
     def _learn(self, proven: Sight) -> None:
