@@ -1,6 +1,6 @@
-"""HTTP out, and only here: libcurl, egress at the moment of connecting, caps and timeouts.
+"""Outbound HTTP: libcurl, DNS, SSRF protection at connect time, size limits and timeouts.
 
-Owns everything between a request that is complete and the facts that came of it. What the facts mean is the domain's.
+This package sends finished requests and reports the results. The domain classifies them.
 """
 
 from relay.net.ca_bundle import NoAuthorities

@@ -1,7 +1,7 @@
-"""Which certificate authorities are trusted: the operator's file, the system's, or the ones that come with Python.
+"""Find the CA bundle: the configured file, the system's bundle, or certifi's.
 
-Owns the choice. The environment (SSL_CERT_FILE and the like) has no part in it: what a process inherits must not decide
-whom it trusts. Raises `NoAuthorities` rather than go on without verification.
+Variables such as SSL_CERT_FILE are ignored, so an inherited environment cannot change which certificates are trusted.
+Relay never falls back to unverified connections.
 """
 
 from __future__ import annotations
@@ -17,17 +17,17 @@ SYSTEM_BUNDLES = (
     Path("/etc/ssl/ca-bundle.pem"),
     Path("/etc/ssl/cert.pem"),
 )
-"""Where distributions keep the bundle that their administrators maintain."""
+"""Locations of the CA bundle in common Linux distributions."""
 
 
 class NoAuthorities(Exception):
-    """There is no file of authorities to verify certificates with."""
+    """No CA bundle is available for verifying certificates."""
 
 
 def find(chosen: Path | None) -> Path:
-    """The PEM file to verify with; a `chosen` one must exist."""
+    """Return the path of the CA bundle. Raise `CaBundleNotFound` if `configured` is missing or none is found."""
     candidates = (*SYSTEM_BUNDLES, Path(certifi.where())) if chosen is None else (chosen,)
     for candidate in candidates:
         if candidate.is_file():
             return candidate
-    raise NoAuthorities(f"no certificate authorities at {', '.join(map(str, candidates))}")
+    raise NoAuthorities(f"no CA bundle found at {', '.join(map(str, candidates))}")

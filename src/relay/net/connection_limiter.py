@@ -1,8 +1,7 @@
-"""Places on the wire: how many requests may be there, in all and to one host and port, and who waits for one.
+"""Limit concurrent requests, in total and per origin, and queue the excess.
 
-Owns the counts and the queues, one per origin, and knows nothing of what waits in them. Whoever asks for the next one
-gets, of those whose origin has room, the one that waits longest; that costs the same however many wait. Invariant: an
-origin that has both room and somebody waiting is offered, so no free place is forgotten.
+A free slot goes to the longest-waiting request whose origin is below its limit, without scanning the queues. Every
+origin that has both capacity and a waiter is in the `_offers` heap, so no free slot goes unused.
 """
 
 from __future__ import annotations
@@ -16,9 +15,9 @@ Item = TypeVar("Item")
 
 
 class Origin(Generic[Item]):
-    """A host and port: how many requests are on the wire to it, and which wait, with the number of their turn.
+    """A host and port, with its number of active requests and its queue of (ticket, request) pairs.
 
-    `offered` is the turn with which it was last offered, 0 if it is not.
+    `offered_ticket` is the ticket of its current heap entry, or 0 if it has none.
     """
 
     __slots__ = ("offered", "on_wire", "waiting")
@@ -30,12 +29,12 @@ class Origin(Generic[Item]):
 
     @property
     def is_idle(self) -> bool:
-        """Whether nothing is on the wire to it, and nothing waits."""
+        """Whether the origin has no active or waiting requests."""
         return not self.on_wire and not self.waiting
 
 
 class Places(Generic[Item]):
-    """The places of one sender: `total` of them, and at most `per_origin` for one host and port."""
+    """One sender's connection slots: `total` overall, and at most `per_origin` for one host and port."""
 
     def __init__(self, *, total: int, per_origin: int) -> None:
         self._total = total
@@ -46,23 +45,22 @@ class Places(Generic[Item]):
         self.on_wire = 0
 
     def has_room(self, origin: Origin[Item]) -> bool:
-        """Whether a request to the origin finds a place now."""
+        """Return whether a request to the origin can start now."""
         return self.on_wire < self._total and origin.on_wire < self._per_origin
 
     def take(self, origin: Origin[Item]) -> None:
-        """Take a place."""
         self.on_wire += 1
         origin.on_wire += 1
 
     def give_back(self, origin: Origin[Item]) -> None:
-        """Give a place back; `next` tells who may have it."""
+        """Free a slot. Call `next` to find the request that gets it."""
         self.on_wire -= 1
         origin.on_wire -= 1
         if origin.waiting:
             self._offer(origin)
 
     def wait(self, origin: Origin[Item], item: Item) -> None:
-        """Stand in line."""
+        """Queue a request until a slot is free."""
         self._turns += 1
         origin.waiting.append((self._turns, item))
         self._crowded[origin] = None
@@ -70,16 +68,14 @@ class Places(Generic[Item]):
 
     @property
     def anyone_waits(self) -> bool:
-        """Whether somebody stands in line."""
         return bool(self._crowded)
 
     def next(self) -> Item | None:
-        """Take out of the line whoever is to have the next free place, which it has to take itself; None if there is
-        nobody or no place."""
+        """Dequeue the request that gets the next free slot, or return None. The caller must then call `acquire`."""
         while self._offers and self.on_wire < self._total:
             turn, origin = heappop(self._offers)
             if turn != origin.offered:
-                continue  # whoever had that turn left the line
+                continue  # That ticket's request has left the queue.
             origin.offered = 0
             if origin.waiting and origin.on_wire < self._per_origin:
                 _, item = origin.waiting.popleft()
@@ -88,7 +84,7 @@ class Places(Generic[Item]):
         return None
 
     def take_out(self, is_late: Callable[[Item], bool]) -> list[Item]:
-        """Take everybody out of the line who is late."""
+        """Dequeue and return every expired request."""
         late: list[Item] = []
         for origin in list(self._crowded):
             staying: deque[tuple[int, Item]] = deque()
@@ -102,7 +98,7 @@ class Places(Generic[Item]):
         return late
 
     def _settle(self, origin: Origin[Item]) -> None:
-        """After somebody left the origin's line: offer the next one, or note that there is none."""
+        """Offer the origin's next request, or record that it has none."""
         if origin.waiting:
             self._offer(origin)
         else:

@@ -1,8 +1,7 @@
-"""What libcurl's errors mean: one table from its codes, and from the system's, to Relay's error classes.
+"""Map libcurl and system error codes to Relay's error classes.
 
-Owns the translation, and the cleaning of libcurl's sentences. Invariant: every code has one class. A code that is not
-in the table is taken for the peer breaking the protocol: that is retried, counted and ends, whereas trouble of our own
-is tried again without limit.
+An unknown code is classified as a protocol error, whose retries are counted and eventually stop. Local errors are
+retried without limit, so they would be an unsafe default.
 """
 
 from __future__ import annotations
@@ -24,16 +23,16 @@ E_HTTP3 = 95
 E_RECURSIVE_API_CALL = 93
 E_HTTP2_STREAM = 92
 E_UNRECOVERABLE_POLL = 99
-"""Codes without a name in pycurl."""
+"""Codes that pycurl has no constant for."""
 
 CLASSES: dict[int, ErrorClass] = {
-    # what the peer did with the connection
+    # The peer refused or closed the connection.
     pycurl.E_COULDNT_CONNECT: ErrorClass.CONNECT_FAILED,
     pycurl.E_GOT_NOTHING: ErrorClass.RESET,
     pycurl.E_SEND_ERROR: ErrorClass.RESET,
     pycurl.E_RECV_ERROR: ErrorClass.RESET,
     pycurl.E_PARTIAL_FILE: ErrorClass.RESET,
-    # TLS: a certificate that does not hold, or no agreement at all
+    # The certificate is invalid, or the TLS handshake failed.
     pycurl.E_PEER_FAILED_VERIFICATION: ErrorClass.TLS_CERTIFICATE,
     pycurl.E_SSL_ISSUER_ERROR: ErrorClass.TLS_CERTIFICATE,
     pycurl.E_SSL_INVALIDCERTSTATUS: ErrorClass.TLS_CERTIFICATE,
@@ -43,7 +42,7 @@ CLASSES: dict[int, ErrorClass] = {
     pycurl.E_SSL_SHUTDOWN_FAILED: ErrorClass.TLS_FAILED,
     pycurl.E_USE_SSL_FAILED: ErrorClass.TLS_FAILED,
     E_SSL_CLIENTCERT: ErrorClass.TLS_FAILED,
-    # what came is not HTTP
+    # The response is not valid HTTP.
     pycurl.E_UNSUPPORTED_PROTOCOL: ErrorClass.PROTOCOL,
     pycurl.E_FTP_WEIRD_SERVER_REPLY: ErrorClass.PROTOCOL,
     pycurl.E_HTTP2: ErrorClass.PROTOCOL,
@@ -55,11 +54,11 @@ CLASSES: dict[int, ErrorClass] = {
     pycurl.E_FILESIZE_EXCEEDED: ErrorClass.PROTOCOL,
     pycurl.E_HTTP_RETURNED_ERROR: ErrorClass.PROTOCOL,
     pycurl.E_TOO_MANY_REDIRECTS: ErrorClass.PROTOCOL,
-    # the url passed the policy and libcurl cannot use it: nothing else may be tried with it
+    # The URL passed the egress policy, but libcurl cannot use it. Retrying cannot help.
     pycurl.E_URL_MALFORMAT: ErrorClass.REFUSED_URL,
-    # time; which of the three it was is told by how far the transfer had come
+    # `Transfer` determines which timeout it was from the transfer's progress.
     pycurl.E_OPERATION_TIMEDOUT: ErrorClass.TOTAL_TIMEOUT,
-    # this machine, or a mistake in this room. Names are never left to libcurl, so a failed lookup is one, too
+    # A local problem or a bug. libcurl never resolves hostnames, so its lookup errors belong here too.
     pycurl.E_COULDNT_RESOLVE_HOST: ErrorClass.LOCAL,
     pycurl.E_COULDNT_RESOLVE_PROXY: ErrorClass.LOCAL,
     pycurl.E_FAILED_INIT: ErrorClass.LOCAL,
@@ -85,11 +84,11 @@ CLASSES: dict[int, ErrorClass] = {
 }
 
 CONNECT_CLASSES: dict[int, ErrorClass] = {
-    # the system was not even asked to connect: there was no descriptor for the socket
+    # connect() was never called, because no file descriptor was available.
     0: ErrorClass.LOCAL,
     errno.ECONNREFUSED: ErrorClass.CONNECT_REFUSED,
     errno.ETIMEDOUT: ErrorClass.CONNECT_TIMEOUT,
-    # no descriptors, memory, buffers or free ports, or a packet filter of this machine
+    # This machine ran out of descriptors, memory, buffers or ports, or its firewall blocked the connection.
     errno.EMFILE: ErrorClass.LOCAL,
     errno.ENFILE: ErrorClass.LOCAL,
     errno.ENOMEM: ErrorClass.LOCAL,
@@ -98,12 +97,12 @@ CONNECT_CLASSES: dict[int, ErrorClass] = {
     errno.EACCES: ErrorClass.LOCAL,
     errno.EPERM: ErrorClass.LOCAL,
 }
-"""What the system's error says about a connection that could not be made."""
+"""Error classes for a failed connection, by errno."""
 
 OF_THE_CONNECTION = frozenset(
     {pycurl.E_SEND_ERROR, pycurl.E_RECV_ERROR, pycurl.E_GOT_NOTHING, pycurl.E_FTP_WEIRD_SERVER_REPLY}
 )
-"""Codes that on a kept connection tell of the connection: it died, or something strayed in before the answer."""
+"""Codes that, on a reused connection, mean that it was dead or had stray data on it."""
 
 URL_REASONS = frozenset(
     {
@@ -117,27 +116,27 @@ URL_REASONS = frozenset(
         RefusalReason.CREDENTIAL,
     }
 )
-"""Refusals of a url's own form; all others are of the address behind it."""
+"""Rejections caused by the URL itself. All others are caused by the address that it resolves to."""
 
 _TLS_LIBRARY = "SSL"
 _PINNED_AS = re.compile(r" via \S+")
 
 
 def error_class(code: int, system_error: int, text: str) -> ErrorClass:
-    """The class of libcurl's `code` (not 0), given the system's last error of that transfer (0: none) and its text."""
+    """Classify a nonzero libcurl code, given the transfer's errno (0 for none) and libcurl's message."""
     if code == pycurl.E_COULDNT_CONNECT:
         return CONNECT_CLASSES.get(system_error, ErrorClass.CONNECT_FAILED)
     if code == pycurl.E_RECV_ERROR and not system_error and _TLS_LIBRARY not in text:
-        # Nothing failed below HTTP: libcurl uses this code, too, for chunks that it cannot read and for giant heads.
+        # Neither TCP nor TLS failed. libcurl also uses this code for malformed chunks and oversized headers.
         return ErrorClass.PROTOCOL
     return CLASSES.get(code, ErrorClass.PROTOCOL)
 
 
 def refused_class(reason: RefusalReason) -> ErrorClass:
-    """Whether a refusal is of the url or of the address."""
+    """Return the error class for an egress rejection."""
     return ErrorClass.REFUSED_URL if reason in URL_REASONS else ErrorClass.REFUSED_ADDRESS
 
 
 def sentence(text: str) -> str:
-    """libcurl's text, which holds no url, without the name under which the address was pinned."""
+    """Remove the pinned hostname from libcurl's message and truncate it. The message never contains the URL."""
     return _PINNED_AS.sub("", text)[:DETAIL_CHARACTERS]

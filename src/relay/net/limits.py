@@ -1,8 +1,4 @@
-"""The bounds of sending, as values.
-
-Owns the names and the defaults; where they are read from is settings' business. Invariant: each wait, each buffer and
-each set of connections in this room has its bound here.
-"""
+"""Timeouts and size limits for outbound requests, with their defaults."""
 
 from __future__ import annotations
 
@@ -12,11 +8,11 @@ from pathlib import Path
 
 @dataclass(frozen=True, slots=True)
 class ResolverLimits:
-    """How long names are looked up and how long answers are kept, in seconds.
+    """DNS timeouts and cache limits. Times are in seconds.
 
-    An answer lives as long as its record says, within `shortest_ttl` and `longest_ttl`; a failure lives
-    `failure_seconds`. A lookup that takes longer than `answer_seconds` counts as timed out for those who wait, and its
-    late answer still serves whoever comes next. `servers` (`address` or `address:port`) replace the system's.
+    A result is cached for its TTL, clamped between `min_ttl` and `max_ttl`. A failure is cached for `failure_seconds`.
+    Callers time out after `timeout_seconds`, but a late result is still cached. `servers` (`address` or `address:port`)
+    replaces the system's DNS servers.
     """
 
     answer_seconds: float = 2.5
@@ -31,16 +27,20 @@ class ResolverLimits:
 
 @dataclass(frozen=True, slots=True)
 class SendLimits:
-    """The bounds of one sender.
+    """One sender's limits. Each request has its own total timeout.
 
-    `connect_seconds` covers name, TCP and TLS; `silence_seconds` is the longest time without a byte in either
-    direction, unless a request allows more; the total is each request's own. At most `response_cap_bytes` of a body are
-    taken before the connection is dropped, `snippet_bytes` of them are kept. `connections` bounds the requests on the
-    wire and, idle ones included, the open connections; `connections_per_host` the requests on the wire to one host and
-    port, which may have many endpoints. Requests beyond wait, on their own time. A kept connection is not used again
-    after `idle_seconds` without use or `lifetime_seconds` of age. `framing_bytes` are what an answer may have beside
-    its body: its head, chunks' sizes and extensions, trailers, TLS; looked at twice a second, sooner where much comes.
-    `ca_file` (PEM) replaces the system's authorities.
+    `connect_seconds` covers DNS, TCP and TLS. `silence_seconds` is the longest time without a byte in either direction,
+    unless the request allows more.
+
+    The connection is dropped after `response_cap_bytes` of the body, and the first `snippet_bytes` are kept.
+    `framing_bytes` limits everything else in a response: headers, chunk sizes and extensions, trailers and TLS
+    overhead. It is checked twice a second, and more often on a busy socket.
+
+    `connections` limits both active requests and open connections, including idle ones. `connections_per_host` limits
+    active requests to one host and port, which endpoints may share. Further requests wait, and the wait counts toward
+    their timeout. A connection is not reused after `idle_seconds` unused or `lifetime_seconds` in total.
+
+    `ca_file` (PEM) replaces the system's CA bundle.
     """
 
     connect_seconds: float = 3.0

@@ -1,12 +1,10 @@
-"""The wire: one libcurl multi handle whose sockets live in an epoll set of their own, and that set is one reader of the
-event loop.
+"""Run a libcurl multi handle on the event loop.
 
-Owns readiness, libcurl's timer and the collecting of what finished. It knows nothing of requests. However many sockets
-are ready, the loop wakes once and all of them are served, within a budget of time that keeps TLS handshakes from
-holding up everything else. No thread, no future, no task. Why so: decision 0006.
+Its sockets are in a private epoll set, which is a single reader on the loop. One wakeup serves all ready sockets,
+within a time budget that stops TLS handshakes from starving other work. There are no threads, futures or tasks.
 
-Invariants: every call into libcurl is followed by a collection, since any of them may finish transfers; a socket that
-libcurl closed is never taken for a registered one (see `forget_idle`).
+Any call into libcurl can finish transfers, so finished transfers are collected after each one. A socket that libcurl
+closed must never be mistaken for a registered one (see `forget_idle`).
 """
 
 from __future__ import annotations
@@ -22,11 +20,14 @@ from relay.net.progress import spoil
 
 EVENTS_PER_WAKE_UP = 512
 BUSY_SECONDS = 0.005
-"""How long one wake-up may go on. epoll is level-triggered, so what is left is reported at the next one. Sockets
-that always have more to read would be the only ones that are ever served, if they did not come last there."""
+"""Time budget for one wakeup.
+
+epoll is level-triggered, so unserved sockets are reported again. Busy sockets are then served last, so that they cannot
+starve the others.
+"""
 
 TURNS_BETWEEN_LOOKS = 8
-"""How often a request's socket is served before somebody looks whether it pours. Hardly any needs so many turns."""
+"""Number of events on a request's socket between flood checks. Few normal requests have this many."""
 
 _READ, _WRITE, _BROKEN = select.EPOLLIN, select.EPOLLOUT, select.EPOLLERR | select.EPOLLHUP
 _INTERESTS = {
@@ -41,20 +42,20 @@ ACTIONS = tuple(
     | (pycurl.CSELECT_ERR if events & _BROKEN else 0)
     for events in range(32)
 )
-"""What to tell libcurl, by the five low bits of what epoll reports: in, pri, out, err, hup."""
+"""libcurl's action flags, indexed by the five low bits of the epoll event: in, pri, out, err, hup."""
 
 Finished = tuple[pycurl.Curl, int, str]
-"""A transfer that ended: its handle, which still has to be dropped, libcurl's error code (0 for none) and its text."""
+"""A finished transfer's handle, which must still be removed, and libcurl's error code (0 for none) and message."""
 
 OnFault = Callable[[str, BaseException], None]
-"""Hears of what must never happen but did: a sentence, and the exception."""
+"""A callback for unexpected errors. It receives a message and the exception."""
 
 
 class Wire:
-    """A running multi handle. All methods belong to the thread of `loop`.
+    """A running multi handle. Call its methods only from the thread of `loop`.
 
-    `collected` is called with what finished, from inside any method that runs transfers and from the loop; `lively`
-    from the loop alone, with the sockets that were served remarkably often for one request.
+    `on_finished` receives finished transfers, from the loop or from inside any method that runs transfers. `on_busy` is
+    called only from the loop, with the sockets that had unusually many events for one request.
     """
 
     def __init__(
@@ -88,55 +89,55 @@ class Wire:
         multi = pycurl.CurlMulti()
         multi.setopt(pycurl.M_SOCKETFUNCTION, self._watch)
         multi.setopt(pycurl.M_TIMERFUNCTION, self._schedule)
-        # Requests on the wire are bounded by the sender to the same number, so libcurl makes room by dropping an idle
-        # connection and never lets a request wait for one.
+        # The sender limits active requests to the same number, so libcurl can always close an idle connection instead
+        # of queueing a request.
         multi.setopt(pycurl.M_MAX_TOTAL_CONNECTIONS, connections)
         multi.setopt(pycurl.M_MAXCONNECTS, connections)
         multi.setopt(pycurl.M_PIPELINING, pycurl.PIPE_MULTIPLEX)
         return multi
 
     def add(self, curl: pycurl.Curl) -> None:
-        """Take a prepared handle; it begins with the next `run`."""
+        """Add a prepared handle. Its transfer starts at the next `run`."""
         self._multi.add_handle(curl)
 
     def drop(self, curl: pycurl.Curl) -> None:
-        """Take a handle off. A transfer that has not ended ends with that, and so does its connection."""
+        """Remove a handle. An unfinished transfer is aborted and its connection is closed."""
         self._multi.remove_handle(curl)
 
     def run(self) -> None:
-        """Begin what was added and do what is due."""
+        """Start new transfers and process libcurl's timeouts."""
         self._sift()
         self._act(pycurl.SOCKET_TIMEOUT, 0)
         self._collect()
         self._arm()
 
     def note(self, fd: int, *, multiplexed: bool) -> None:
-        """Learn of a new connection whether it speaks HTTP/2, where bytes may come at any time."""
+        """Record whether a new connection uses HTTP/2, where data can arrive at any time."""
         if multiplexed:
             self._multiplexed.add(fd)
         else:
             self._multiplexed.discard(fd)
 
     def watch_again(self, fd: int) -> None:
-        """Bring a socket's registration in line with what libcurl asked for, in case one was ever lost."""
+        """Register a socket again with the events that libcurl requested, in case its registration was lost."""
         interest = self._watched.get(fd)
         if interest is not None:
             self._register(fd, interest)
 
     def forget_idle(self) -> None:
-        """Stop watching the sockets of kept connections. To be called before each new socket is opened.
+        """Stop watching idle connections. Call this before opening any socket.
 
-        They stay registered while they are idle, which saves two system calls per request. But libcurl may close one
-        without a word, and the next socket may get its number: so none is believed once a socket opens.
+        Idle sockets stay registered to save two system calls per request. However, libcurl can close one without
+        notice, and a new socket can then reuse its descriptor.
         """
         for fd in self._idle:
             del self._watched[fd]
-            with suppress(OSError):  # it may be closed, and closing took it out of the set
+            with suppress(OSError):  # Closing a socket already removes it from the set.
                 self._epoll.unregister(fd)
         self._idle.clear()
 
     def close(self) -> None:
-        """Drop every transfer and every connection. Nothing is reported any more."""
+        """Close every transfer and connection without reporting them."""
         self._loop.remove_reader(self._epoll.fileno())
         if self._timer is not None:
             self._timer.cancel()
@@ -153,7 +154,7 @@ class Wire:
         lively = set()
         for place, (fd, events) in enumerate(ready, start=1):
             if fd in self._idle:
-                continue  # since a moment ago; if there is more, it is reported again
+                continue  # It has just become idle. epoll reports it again if more data arrives.
             turn = self._turns[fd] = self._turns.get(fd, 0) + 1
             if not turn % TURNS_BETWEEN_LOOKS:
                 lively.add(fd)
@@ -170,7 +171,7 @@ class Wire:
         self._arm()
 
     def _in_turn(self, ready: list[tuple[int, int]]) -> list[tuple[int, int]]:
-        """What is ready, in its order, but for sockets that were served often: they come last, and take turns."""
+        """Move busy sockets to the end, starting with those that the last wakeup did not serve."""
         left = {fd: place for place, fd in enumerate(self._left_over)}
         self._left_over = []
         turns = self._turns
@@ -180,19 +181,18 @@ class Wire:
         )
 
     def _sift(self) -> None:
-        """Look at the idle connections before any of them may be used again.
+        """Check idle connections before they can be reused.
 
-        libcurl does so once a second at most, and would take bytes that strayed in for the next request's answer.
+        libcurl checks at most once a second, and would read stray bytes as the next request's response.
         """
         if self._idle:
             self._distrust_idle(self._epoll.poll(0, len(self._watched)))
 
     def _distrust_idle(self, ready: list[tuple[int, int]]) -> None:
-        """Of the sockets that epoll just reported, see that the idle ones are not used again: their peer closed them,
-        or talks out of turn.
+        """Prevent reuse of the idle sockets in `ready`. Their peer has closed them or sent unexpected data.
 
-        Nothing may come between the report and this, since a number stands for a socket of ours only as long as libcurl
-        had no chance to close it.
+        Call this directly after polling. Any call into libcurl in between could close a socket and invalidate its
+        descriptor.
         """
         for fd, _ in ready:
             if fd in self._idle:
@@ -204,7 +204,7 @@ class Wire:
         try:
             self._multi.socket_action(fd, action)
         except pycurl.error as fault:
-            self._on_fault("libcurl refused to act on a socket", fault)
+            self._on_fault("libcurl failed to process a socket event", fault)
 
     def _collect(self) -> None:
         finished: list[Finished] = []
@@ -216,7 +216,7 @@ class Wire:
         if finished:
             self._collected(finished)
 
-    # -- what libcurl calls: nothing may be raised from here ---------------------------------------------------------
+    # libcurl callbacks. They must not raise.
 
     def _schedule(self, milliseconds: int) -> None:
         self._due_at = None if milliseconds < 0 else self._clock() + milliseconds / 1000
@@ -233,18 +233,18 @@ class Wire:
             self._turns.pop(fd, None)
             if fd in self._watched:
                 self._watch_idle(fd)
-        except Exception as fault:  # noqa: BLE001 - libcurl is written in C: an exception has nowhere to go
-            self._on_fault("a socket cannot be watched", fault)
+        except Exception as fault:  # noqa: BLE001 - an exception cannot propagate through libcurl
+            self._on_fault("failed to watch a socket", fault)
 
     def _watch_idle(self, fd: int) -> None:
-        """Go on watching a socket that libcurl needs no more for now, for what may come on it in between.
+        """Watch a socket that libcurl has released for reads, to detect stray data.
 
-        A transfer whose answer was there at once never came to wait for one.
+        If the response arrived immediately, the socket may never have been registered for reading.
         """
         if self._watched[fd] != _READ:
             try:
                 self._epoll.modify(fd, _READ)
-            except OSError:  # it is closed already
+            except OSError:  # The socket is already closed.
                 self._forget(fd)
                 return
             self._watched[fd] = _READ
@@ -259,13 +259,13 @@ class Wire:
     def _forget(self, fd: int) -> None:
         self._idle.discard(fd)
         if self._watched.pop(fd, None) is not None:
-            with suppress(OSError):  # it may be closed, and closing took it out of the set
+            with suppress(OSError):  # Closing a socket already removes it from the set.
                 self._epoll.unregister(fd)
 
-    # -- libcurl's timer, on one timer of the loop --------------------------------------------------------------------
+    # libcurl's timer, implemented with one event loop timer.
 
     def _arm(self) -> None:
-        """See that the loop wakes when libcurl's timer is due; a timer that is set for earlier simply looks again."""
+        """Schedule a wakeup for libcurl's timer. An earlier timer is kept, and rearms itself when it fires."""
         due_at = self._due_at
         if due_at is None or (self._timer is not None and self._timer_at <= due_at):
             return

@@ -1,7 +1,6 @@
-"""Whether an endpoint could be reached: its name, its addresses, a connection and its certificate.
+"""Check an endpoint's DNS, connectivity and TLS certificate without sending any HTTP.
 
-Owns the look, which ends before a request would begin: not a byte of HTTP is sent. It judges as sending does, by the
-same policy, resolver and authorities. Invariant: an address that was not judged is not dialled.
+The probe uses the same egress policy, resolver and CA bundle as the sender, and connects only to allowed addresses.
 """
 
 from __future__ import annotations
@@ -18,11 +17,11 @@ from relay.net.multi import OnFault
 from relay.net.resolver import Answer, Resolver
 
 CLOSING_SECONDS = 0.5
-"""How long an endpoint may take to say goodbye; nothing depends on it."""
+"""Time allowed for a graceful close. It does not affect the result."""
 
 
 class Probe:
-    """Looks at endpoints. All of it belongs to the running loop; `close` it at the end. Raises `NoAuthorities`."""
+    """A connectivity checker bound to the running loop. Call `close` when done. Raises `NoAuthorities`."""
 
     def __init__(
         self, *, policy: EgressPolicy, limits: SendLimits, clock: Callable[[], float], on_fault: OnFault
@@ -39,7 +38,7 @@ class Probe:
         )
 
     async def look(self, url: str) -> str | None:
-        """Why the endpoint at that url cannot be reached, in words; None if it can."""
+        """Return why the URL is unreachable, or None if it is reachable."""
         target = check_url(self._policy, url)
         if isinstance(target, Refusal):
             return target.detail
@@ -54,10 +53,10 @@ class Probe:
                     return answer.detail or str(answer.error)
                 return await self._connect(target, *answer.addresses)
         except TimeoutError:
-            return f"no connection within {self._limits.connect_seconds:g} s"
+            return f"connection timed out after {self._limits.connect_seconds:g} s"
 
     def close(self) -> None:
-        """Stop looking names up."""
+        """Close the resolver."""
         self._resolver.close()
 
     async def _resolve(self, name: str) -> Answer:
@@ -74,8 +73,8 @@ class Probe:
         return await answered
 
     async def _connect(self, target: Target, *addresses: str) -> str | None:
-        """Connect to the first address that answers; why none did, otherwise."""
-        fault = "there is no address"
+        """Try each address in turn. Return None if one connects, or else the last error message."""
+        fault = "no address to connect to"
         for address in addresses:
             refusal = judge_address(self._policy, address, target.port)
             if refusal is not None:
@@ -88,11 +87,11 @@ class Probe:
                     server_hostname=target.host if target.scheme == "https" else None,
                 )
             except ssl.SSLCertVerificationError as refused:
-                fault = f"its certificate is not accepted: {refused.verify_message}"
+                fault = f"certificate verification failed: {refused.verify_message}"
             except ssl.SSLError as refused:
-                fault = f"no TLS with it: {refused.reason or refused}"
+                fault = f"TLS handshake failed: {refused.reason or refused}"
             except OSError as refused:
-                fault = f"no connection to port {target.port}: {refused.strerror or refused}"
+                fault = f"cannot connect to port {target.port}: {refused.strerror or refused}"
             else:
                 await _leave(writer)
                 return None

@@ -1,9 +1,8 @@
-"""A transfer's connection, seen past libcurl: whether bytes still move, how many came, and how to spoil it.
+"""Inspect a transfer's socket directly, to measure its progress or prevent its reuse.
 
-Owns the counting for the silence timeout, and of what libcurl reads without a word. libcurl's own low-speed timer is
-not used: it has a grain of a second, fires two seconds late and takes a slow drip for silence. Here any byte counts, a
-request that a slow reader takes in as well: the kernel says what the peer has acknowledged, where libcurl only knows
-what the kernel has taken.
+The read timeout uses kernel counters instead of libcurl's low-speed timer, which has one-second resolution, fires two
+seconds late and treats a slow trickle as silence. Any byte counts as progress, including request bytes that a slow peer
+has acknowledged. libcurl knows only what it has handed to the kernel.
 """
 
 from __future__ import annotations
@@ -15,25 +14,25 @@ from contextlib import contextmanager, suppress
 import pycurl
 
 MOST_READS, READ_BYTES = 16, 65536
-"""How much of what strayed in is read away; a peer that sends more gets its connection reset."""
+"""Limit on the stray data that is drained. A peer that sends more gets a connection reset."""
 
 _ONE_AT_A_TIME = frozenset({pycurl.CURL_HTTP_VERSION_1_0, pycurl.CURL_HTTP_VERSION_1_1})
 
 _BYTES_ACKED = slice(120, 128)
 _BYTES_RECEIVED = slice(128, 136)
 _INFO_BYTES = 136
-"""Fields of Linux' struct tcp_info, there since 4.1."""
+"""Offsets in `struct tcp_info`, available since Linux 4.1."""
 
 
 def socket_of(curl: pycurl.Curl) -> int:
-    """The descriptor of the connection that the transfer uses; negative without one."""
+    """Return the file descriptor of the transfer's connection, or a negative number if it has none."""
     fd: int = curl.getinfo(pycurl.ACTIVESOCKET)
     return fd
 
 
 @contextmanager
 def borrowed(fd: int) -> Iterator[socket.socket]:
-    """libcurl's descriptor as a socket object; it stays libcurl's to close."""
+    """Wrap libcurl's descriptor in a socket object without taking ownership."""
     connection = socket.socket(socket.AF_INET, socket.SOCK_STREAM, 0, fd)
     try:
         yield connection
@@ -42,9 +41,9 @@ def borrowed(fd: int) -> Iterator[socket.socket]:
 
 
 def spoil(fd: int) -> None:
-    """Make a kept connection unusable: what comes, or came, on it cannot be told from an answer to the next request.
+    """Shut down a connection whose stray data could be mistaken for the next response.
 
-    libcurl has no call for it. It notices at its first write, and takes another connection.
+    libcurl has no API for this. It notices on its first write and uses another connection.
     """
     with suppress(OSError), borrowed(fd) as connection:
         for _ in range(MOST_READS):
@@ -55,7 +54,7 @@ def spoil(fd: int) -> None:
 
 
 def shared(fds: Iterable[int]) -> set[int]:
-    """Those descriptors that stand there more than once: HTTP/2 connections with several transfers."""
+    """Return the descriptors that occur more than once. These are HTTP/2 connections with several transfers."""
     once: set[int] = set()
     more: set[int] = set()
     for fd in fds:
@@ -64,10 +63,9 @@ def shared(fds: Iterable[int]) -> set[int]:
 
 
 def bytes_moved(curl: pycurl.Curl, fd: int, *, alone: bool) -> int:
-    """A number that differs from an earlier one if bytes moved in between.
+    """Return a counter that changes whenever the transfer sends or receives data.
 
-    For a transfer that has its connection `alone` these are the connection's bytes; otherwise the stream's, as far as
-    libcurl counts them.
+    It counts the connection's bytes if `exclusive` is set, and otherwise the stream's bytes as libcurl reports them.
     """
     if alone and fd >= 0:
         counted = _bytes_of_connection(fd)
@@ -79,8 +77,7 @@ def bytes_moved(curl: pycurl.Curl, fd: int, *, alone: bool) -> int:
 
 
 def bytes_received(curl: pycurl.Curl, fd: int) -> int | None:
-    """How many bytes came on the connection so far, if it is known to serve one transfer at a time, as HTTP/1 does;
-    libcurl knows it by the answer's status line."""
+    """Return the bytes received on the connection, or None unless the status line has shown it to be HTTP/1."""
     if fd < 0 or curl.getinfo(pycurl.INFO_HTTP_VERSION) not in _ONE_AT_A_TIME:
         return None
     counted = _bytes_of_connection(fd)
@@ -88,7 +85,7 @@ def bytes_received(curl: pycurl.Curl, fd: int) -> int | None:
 
 
 def _bytes_of_connection(fd: int) -> tuple[int, int] | None:
-    """The bytes that the peer acknowledged and those that came from it."""
+    """Return the bytes that the peer has acknowledged and the bytes received from it."""
     try:
         with borrowed(fd) as connection:
             info = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, _INFO_BYTES)

@@ -1,12 +1,11 @@
-"""Names to judged addresses, on c-ares' own thread.
+"""Resolve hostnames with c-ares and check the addresses against the egress policy.
 
-Owns the lookups and their answers: one lookup per name at a time, for IPv4 and IPv6 side by side, bounded in time and
-number, answers and failures remembered for a short while. What the addresses may be is the policy's to judge, handed in
-as `judge`; an answer carries that judgement, so an address that was not judged never leaves this module.
+There is one lookup per hostname at a time, with IPv4 and IPv6 queried in parallel. Results and failures are cached
+briefly. Only addresses that passed `check_addresses` are returned. Every caller gets a result within its timeout,
+regardless of other lookups or bugs.
 
-libcurl's own resolver is not used: it has twenty threads, and ten dead names are enough to clog them. c-ares honours
-the hosts file and answers `localhost` itself. Invariant: whoever waits for a name hears within the limit, whatever
-becomes of other names, and no bug leaves a lookup behind that never ends.
+libcurl's resolver is not used, because it has twenty threads and ten unresponsive hostnames can block them all. c-ares
+honors the hosts file and resolves `localhost` itself.
 """
 
 from __future__ import annotations
@@ -27,8 +26,10 @@ from relay.net.multi import OnFault
 
 FIRST_TRY_SECONDS = 1.0
 TRIES = 4
-"""c-ares waits a second for a server it does not know and, for one it knows as quick, a quarter of one, doubling with
-each try. Four tries leave a name that takes its servers a second to find the time it needs."""
+"""c-ares waits one second for an unknown server and a quarter second for a fast one, doubling with each try.
+
+Four tries leave enough time for a hostname that takes a second to resolve.
+"""
 
 ADDRESSES_PER_FAMILY = 8
 
@@ -37,9 +38,9 @@ Judge = Callable[[Iterable[str]], Refusal | None]
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """What a name led to, until `fresh_until` (the sender's clock).
+    """A lookup result, valid until `fresh_until` on the sender's clock.
 
-    Exactly one of these: `addresses` (canonical text, at least one, every one judged), a `refusal`, or an `error`.
+    Exactly one of `addresses` (allowed addresses in canonical form), `rejection` and `error` is set.
     """
 
     fresh_until: float
@@ -56,22 +57,22 @@ _FAMILIES = (socket.AF_INET6, socket.AF_INET)
 _LOCAL_TROUBLE = frozenset(
     {ares.ARES_ECONNREFUSED, ares.ARES_ENOMEM, ares.ARES_EFILE, ares.ARES_ECANCELLED, ares.ARES_EDESTRUCTION}
 )
-"""No server could be asked at all, so nothing was learned about the name."""
+"""Errors that mean no DNS server could be queried. They say nothing about the hostname."""
 
 _SENTENCES = {
-    ares.ARES_ENOTFOUND: "the name does not exist",
-    ares.ARES_ENODATA: "the name has no address",
-    ares.ARES_ESERVFAIL: "the name's servers failed",
-    ares.ARES_EREFUSED: "the name server refused to answer",
-    ares.ARES_EBADNAME: "the name cannot be asked for",
-    ares.ARES_ETIMEOUT: "no name server answered in time",
-    ares.ARES_ECONNREFUSED: "no name server can be reached from here",
+    ares.ARES_ENOTFOUND: "the hostname does not exist",
+    ares.ARES_ENODATA: "the hostname has no IP address",
+    ares.ARES_ESERVFAIL: "the DNS server failed (SERVFAIL)",
+    ares.ARES_EREFUSED: "the DNS server refused the query",
+    ares.ARES_EBADNAME: "the hostname is invalid",
+    ares.ARES_ETIMEOUT: "the DNS lookup timed out",
+    ares.ARES_ECONNREFUSED: "no DNS server is reachable",
 }
 
 
 @dataclass(slots=True)
 class _Lookup:
-    """A name under way: who waits for it (with the timer that ends the wait), and what each family came to."""
+    """A lookup in progress: its callbacks with their timeout timers, and the results so far."""
 
     name: str
     waiting: list[tuple[Wait, asyncio.TimerHandle]] = field(default_factory=list)
@@ -83,7 +84,7 @@ class _Lookup:
 
 
 class Resolver:
-    """The names of one sender. All methods belong to the thread of `loop`."""
+    """One sender's caching resolver. Call its methods only from the thread of `loop`."""
 
     def __init__(
         self,
@@ -107,20 +108,20 @@ class Resolver:
         )
 
     def known(self, name: str) -> Answer | None:
-        """The remembered answer, if it is still fresh."""
+        """Return the cached result, unless it has expired."""
         answer = self._answers.get(name)
         return answer if answer is not None and answer.fresh_until > self._clock() else None
 
     def resolve(self, name: str, wait: Wait, within: float) -> None:
-        """Look a name up and call `wait` once: never before this returns, at most `within` seconds later.
+        """Resolve a hostname and call `callback` once, after this method returns and within `timeout` seconds.
 
-        If it raises, `wait` is not called.
+        If this method raises, `callback` is not called.
         """
         lookup = self._lookups.get(name)
         begins = lookup is None
         if lookup is None:
             if len(self._lookups) >= self._limits.lookups:
-                self._loop.call_soon(wait, self._failure(ErrorClass.LOCAL, "too many names are being looked up"))
+                self._loop.call_soon(wait, self._failure(ErrorClass.LOCAL, "too many DNS lookups in progress"))
                 return
             lookup = self._lookups[name] = _Lookup(name)
         seconds = min(within, self._limits.answer_seconds)
@@ -137,7 +138,7 @@ class Resolver:
             raise
 
     def _take_out(self, lookup: _Lookup) -> None:
-        """Let go of a lookup, before those who wait for it are told."""
+        """Remove a lookup and cancel its timers, without calling its callbacks."""
         del self._lookups[lookup.name]
         if lookup.grace is not None:
             lookup.grace.cancel()
@@ -145,7 +146,7 @@ class Resolver:
             timer.cancel()
 
     def close(self) -> None:
-        """Stop; whoever still waits is not called any more."""
+        """Stop the resolver. Pending callbacks are not called."""
         self._closed = True
         for lookup in list(self._lookups.values()):
             self._take_out(lookup)
@@ -153,7 +154,7 @@ class Resolver:
 
     def _ask(self, lookup: _Lookup, family: int) -> None:
         def answered(result: pycares.AddrInfoResult | None, error: int | None) -> None:
-            # On c-ares' thread, or on this one if the answer was at hand. Too late after the end of the loop.
+            # This runs on the c-ares thread, or inline for an immediate result. The loop may already be closed.
             if not self._closed:
                 try:
                     self._loop.call_soon_threadsafe(self._answered, lookup, result, error)
@@ -173,7 +174,7 @@ class Resolver:
             return
         try:
             self._take(lookup, result, error)
-        except Exception as fault:  # noqa: BLE001 - whoever waits hears, whatever breaks
+        except Exception as fault:  # noqa: BLE001 - callers must get a result after any error
             self._fail(lookup, fault)
 
     def _take(self, lookup: _Lookup, result: pycares.AddrInfoResult | None, error: int | None) -> None:
@@ -185,7 +186,7 @@ class Resolver:
         if not lookup.families_left:
             self._finish(lookup)
         elif lookup.addresses and lookup.grace is None:
-            # RFC 8305, 3: some servers never answer for one of the families; the other need not wait for it long.
+            # Some servers never respond for one address family, so wait only briefly for it (RFC 8305, section 3).
             lookup.grace = self._loop.call_later(self._limits.second_family_seconds, self._finish, lookup)
 
     def _take_nodes(self, lookup: _Lookup, result: pycares.AddrInfoResult) -> None:
@@ -194,32 +195,32 @@ class Resolver:
         lookup.addresses += [node.addr[0].decode("ascii") for node in result.nodes[:ADDRESSES_PER_FAMILY]]
 
     def _finish(self, lookup: _Lookup) -> None:
-        """Conclude from what came. Later answers find the lookup gone."""
+        """Complete the lookup with the results so far. Later results are ignored."""
         try:
             answer = self._conclude(lookup)
-        except Exception as fault:  # noqa: BLE001 - whoever waits hears, whatever breaks
+        except Exception as fault:  # noqa: BLE001 - callers must get a result after any error
             self._fail(lookup, fault)
         else:
             self._settle(lookup, answer)
 
     def _fail(self, lookup: _Lookup, fault: Exception) -> None:
-        self._on_fault("a name's answer could not be understood", fault)
-        self._settle(lookup, self._failure(ErrorClass.LOCAL, "the name's answer could not be understood"))
+        self._on_fault("failed to process a DNS response", fault)
+        self._settle(lookup, self._failure(ErrorClass.LOCAL, "the DNS response could not be processed"))
 
     def _settle(self, lookup: _Lookup, answer: Answer) -> None:
-        """Remember the answer and tell those who wait."""
+        """Cache the result and call the waiting callbacks."""
         self._take_out(lookup)
         self._remember(lookup.name, answer)
         for wait, _ in lookup.waiting:
             try:
                 wait(answer)
-            except Exception as fault:  # noqa: BLE001 - one's bug must not keep the others waiting
-                self._on_fault("an answer could not be told", fault)
+            except Exception as fault:  # noqa: BLE001 - one callback's bug must not block the others
+                self._on_fault("a DNS callback failed", fault)
 
     def _conclude(self, lookup: _Lookup) -> Answer:
         if not lookup.addresses:
             error = next((each for each in lookup.errors if each != ares.ARES_ENODATA), ares.ARES_ENODATA)
-            return self._failure(_class_of(error), _SENTENCES.get(error, "the name cannot be resolved"))
+            return self._failure(_class_of(error), _SENTENCES.get(error, "the hostname could not be resolved"))
         refusal = self._judge(lookup.addresses)
         limits = self._limits
         fresh_until = self._clock() + min(max(lookup.shortest_ttl, limits.shortest_ttl), limits.longest_ttl)
@@ -228,7 +229,7 @@ class Resolver:
         return Answer(fresh_until, addresses=tuple(dict.fromkeys(lookup.addresses)))
 
     def _give_up(self, lookup: _Lookup, wait: Wait) -> None:
-        """End one wait. The lookup goes on: its late answer serves the next attempt."""
+        """Time out one caller. The lookup continues, so that a late result can serve the next attempt."""
         lookup.waiting = [each for each in lookup.waiting if each[0] is not wait]
         wait(self._failure(ErrorClass.DNS_TIMEOUT, _SENTENCES[ares.ARES_ETIMEOUT]))
 

@@ -1,7 +1,7 @@
-"""Reading a response's head: the raw lines that libcurl passed on, into names and values.
+"""Parse the raw header lines that libcurl collected.
 
-Pure. Informational responses and trailers come in the same list as the head that counts, and are told apart here.
-Invariant: whatever the bytes, a bounded number of headers comes out and nothing is raised.
+The lines can include informational responses and trailers, which are skipped. For any input, parsing returns a bounded
+number of headers and never raises.
 """
 
 from __future__ import annotations
@@ -11,21 +11,21 @@ from collections.abc import Sequence
 
 MAX_HEADERS = 64
 MAX_CHARACTERS = 8 * 1024
-"""Bounds of what is kept of a head; libcurl itself gives up on one of more than 300 KiB."""
+"""Limits on the headers that are kept. libcurl itself rejects more than 300 KiB of headers."""
 
 _STATUS_LINE = re.compile(rb"HTTP/(?:1\.[01]|2) ([1-9])\d\d[ \r\n]")
-"""What a status line begins with (RFC 9112, 4), in HTTP/2 as libcurl makes one up."""
+"""The start of a status line (RFC 9112, section 4). libcurl synthesizes one for HTTP/2."""
 
 _USUAL = frozenset({b"HTTP/1.1 200 ", b"HTTP/1.1 202 ", b"HTTP/1.1 204 ", b"HTTP/2 200 \r\n"})
-"""How most of them begin, for which the pattern need not be asked."""
+"""Common prefixes, which skip the regular expression."""
 
 _BLANK = (b"\r\n", b"\n")
 
 
 def read_headers(lines: Sequence[bytes]) -> tuple[tuple[str, str], ...]:
-    """The headers of the last response among the lines, names in lower case, in order; folded lines are left out.
+    """Return the final response's headers in order, with lowercase names. Folded lines are omitted.
 
-    Bytes outside of ASCII become the characters of the same number (RFC 9110, 5.5), so nothing is lost or refused.
+    Non-ASCII bytes are decoded as Latin-1 (RFC 9110, section 5.5), so decoding cannot fail.
     """
     headers: list[tuple[str, str]] = []
     left = MAX_CHARACTERS
@@ -40,33 +40,33 @@ def read_headers(lines: Sequence[bytes]) -> tuple[tuple[str, str], ...]:
 
 
 def has_status_line(lines: Sequence[bytes]) -> bool:
-    """Whether the response begins with a status line, as far as the end of its code.
+    """Return whether the status line is valid up to the end of the status code.
 
-    libcurl reads three digits, whatever follows, and takes 2000 for 200.
+    libcurl reads only three digits, so it would accept 2000 as 200.
     """
     if lines and lines[0][:13] in _USUAL:
         return True
     found = _STATUS_LINE.match(lines[0]) if lines else None
-    if found is not None and found[1] == b"1":  # an informational response stands before the one that counts
+    if found is not None and found[1] == b"1":  # An informational response precedes the final one.
         found = _STATUS_LINE.match(lines[_head_of_last(lines)])
     return found is not None
 
 
 def is_complete(lines: Sequence[bytes]) -> bool:
-    """Whether the last response's head came to its end, the blank line."""
+    """Return whether the final response's headers ended with a blank line."""
     if lines and lines[-1] in _BLANK:
         return True
     return any(line in _BLANK for line in lines[_head_of_last(lines) + 1 :])
 
 
 def has_two_lengths(lines: Sequence[bytes]) -> bool:
-    """Whether a head gives both a length and a transfer coding, on which two readers may disagree (RFC 9112, 6.3)."""
+    """Return whether both Content-Length and Transfer-Encoding are present (RFC 9112, section 6.3)."""
     head = b"".join(lines).lower()
     return b"\ntransfer-encoding:" in head and b"\ncontent-length:" in head
 
 
 def _head_of_last(lines: Sequence[bytes]) -> int:
-    """Where the last status line stands; -1 if there is none."""
+    """Return the index of the last status line, or -1."""
     for place in range(len(lines) - 1, -1, -1):
         if lines[place].startswith(b"HTTP/"):
             return place

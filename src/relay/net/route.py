@@ -1,9 +1,8 @@
-"""Where a url leads: the judged target, the addresses it is pinned to, and the origin whose places it shares.
+"""Check URLs against the egress policy and pin them to allowed addresses, which prevents DNS rebinding.
 
-Owns the pin. libcurl resolves no name: it is told which judged addresses to connect to (and `transfer` stops it should
-it ask for more), while the url keeps the name for the Host header, SNI and the certificate. Invariant: the pinned
-addresses are part of what libcurl tells kept connections apart by, so a connection to an address that the name no
-longer has is not used again.
+libcurl never resolves a hostname. It is given the addresses to connect to, while the URL keeps the hostname for the
+Host header, SNI and certificate verification. The pinned addresses are part of libcurl's key for connection reuse, so a
+connection to an outdated address is not reused.
 """
 
 from __future__ import annotations
@@ -19,12 +18,12 @@ from relay.net.connection_limiter import Origin
 from relay.net.resolver import Answer
 
 ROUTES = 16_384
-"""How many urls are remembered; the oldest goes first, and is simply judged anew when it comes again."""
+"""Maximum number of cached URLs. The oldest is evicted first."""
 
 
 @dataclass(frozen=True, slots=True)
 class Pin:
-    """A url tied to addresses, in the terms of libcurl's options. `addresses` are all that may be dialled for it."""
+    """The libcurl options that bind a URL to `addresses`, the only addresses it may connect to."""
 
     url: str
     connect_to: list[str]
@@ -33,11 +32,10 @@ class Pin:
 
 
 def pin(target: Target, addresses: Sequence[str]) -> Pin:
-    """Tie the target to addresses (at least one; canonical text).
+    """Pin the target to one or more addresses in canonical form.
 
-    One address is connected to as it is. Several get a name of their own, made of all of them, and libcurl tries them
-    as it would a resolved name's (RFC 8305); `+` lets such an entry age instead of staying for ever, so it has to be
-    told again before each request.
+    A single address is used directly. Several addresses get a synthetic hostname, so that libcurl tries them with Happy
+    Eyeballs (RFC 8305). The `+` prefix lets that DNS entry expire, so it must be set again before each request.
     """
     if len(addresses) == 1:
         via, resolve = _in_brackets(addresses[0]), []
@@ -52,7 +50,7 @@ def _in_brackets(address: str) -> str:
 
 
 class Route:
-    """A url that may be requested. `pin` is None until its name was resolved, and stands until `fresh_until`."""
+    """An allowed URL. `pin` is None until the hostname is resolved, and is valid until `fresh_until`."""
 
     __slots__ = ("fresh_until", "origin", "pin", "target")
 
@@ -66,14 +64,14 @@ class Route:
             self.fresh_until = inf
 
     def take(self, answer: Answer) -> None:
-        """Follow a new answer to the target's name. The pin is kept if the addresses are the same."""
+        """Apply a new DNS result. The pin is kept if the addresses have not changed."""
         if self.pin is None or self.pin.addresses != frozenset(answer.addresses):
             self.pin = pin(self.target, answer.addresses)
         self.fresh_until = answer.fresh_until
 
 
 class Routes:
-    """The judged urls of a sender, most recently made last."""
+    """One sender's cache of checked URLs."""
 
     def __init__(
         self, policy: EgressPolicy, check: Callable[[EgressPolicy, str], Target | Refusal] = check_url
@@ -84,7 +82,7 @@ class Routes:
         self._origins: dict[tuple[str, int], Origin[Any]] = {}
 
     def find(self, url: str) -> Route | Refusal:
-        """The route of a url, or why it may not be requested."""
+        """Return the URL's route, or the reason that it is not allowed."""
         known = self._known.get(url)
         return self._judge(url) if known is None else known
 

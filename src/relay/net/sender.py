@@ -1,11 +1,10 @@
-"""The sender: requests in, facts out, in batches, on the event loop's own thread.
+"""Send HTTP requests and report their results in batches, on the event loop's thread.
 
-Owns what happens to a request from its hand-over until its facts are delivered: judged, resolved, given its place on
-the wire, swept for silence. Leaves HTTP to libcurl (`transfer`, `wire`) and decides nothing about the outcome. There is
-no future and no task per request.
+Each request is checked against the egress policy, resolved, given a connection slot, and monitored for timeouts. There
+is no future or task per request.
 
-Invariants: every submitted request comes back exactly once, whatever breaks in here, and within its total timeout and
-half a second as long as the loop has its turns; `deliver` is never called from inside `submit`.
+Every submitted request produces exactly one result, even after a bug in this module. Unless the event loop stalls, the
+result arrives within the request's timeout plus half a second. `on_results` is never called from inside `submit`.
 """
 
 from __future__ import annotations
@@ -33,28 +32,27 @@ Token = TypeVar("Token")
 
 SWEEP_SECONDS = 0.5
 LEAST_SECONDS = 0.05
-"""A request that has less than this left when a place becomes free is not worth beginning."""
+"""A queued request is not started if it has less than this much time left."""
 
 STALL_SECONDS = 1.0
-"""How late the sweep may come before it shows that the loop had no turns. Time that this process lost is nobody's
-fault but its own: an answer may have been there all the while."""
+"""A sweep this late means that the event loop stalled. Timeouts during a stall are not blamed on the endpoint."""
 
 SILENT = (
-    "nothing came and nothing was taken for {:g} s: RELAY_READ_TIMEOUT_SECS, or a longer timeout_seconds of the"
-    " endpoint, allows more"
+    "no data was sent or received for {:g} s; to allow more time, raise RELAY_READ_TIMEOUT_SECS or the "
+    "endpoint's timeout_seconds"
 )
 
 ON_OUR_CLOCK = frozenset({ErrorClass.DNS_TIMEOUT, ErrorClass.CONNECT_TIMEOUT, ErrorClass.TOTAL_TIMEOUT})
-"""Bounds that are measured by this process's clock alone, whether it does its part or not."""
+"""Timeouts that keep running while this process is stalled."""
 
 Deliver = Callable[[list[tuple[Token, SendFacts]]], None]
 
 
 class HttpSender(Generic[Token]):
-    """Sends requests and delivers their facts; `start` it inside the loop it is to run on.
+    """An asynchronous HTTP sender. Call `start` in the loop that it will run on.
 
-    `deliver` gets everything that finished since the last time, once per turn of the loop. `clock` counts seconds and
-    never goes back. `on_fault` hears of bugs, with a sentence; without it they go to the loop's exception handler.
+    `on_results` receives the finished requests, at most once per loop iteration. `clock` returns monotonic seconds.
+    `on_error` receives unexpected exceptions, and defaults to the loop's exception handler.
     """
 
     def __init__(
@@ -84,7 +82,7 @@ class HttpSender(Generic[Token]):
         self._empty = asyncio.Event()
 
     async def start(self) -> None:
-        """Make ready for `submit`. Raises `NoAuthorities` without certificates to verify with; nothing is open then."""
+        """Prepare for `submit`. Raises `NoAuthorities`, leaving nothing open, if there is no CA bundle."""
         bundle = ca_bundle.find(self._limits.ca_file)
         loop = self._loop = asyncio.get_running_loop()
         self._wire = Wire(
@@ -110,9 +108,9 @@ class HttpSender(Generic[Token]):
         self._open = True
 
     async def close(self, within: float) -> None:
-        """Wait up to `within` seconds for what is in flight, report the rest, and let go of everything.
+        """Wait up to `timeout` seconds for requests in flight, abort the rest, and release all resources.
 
-        What was on the wire by then is CUT_SHORT, what certainly was not is LOCAL.
+        An aborted request is reported as CUT_SHORT if it may have been sent, and as LOCAL otherwise.
         """
         if not self._open:
             return
@@ -131,7 +129,7 @@ class HttpSender(Generic[Token]):
             self._let_go()
 
     def _abandon(self, transfer: Transfer[Token], now: float) -> None:
-        self._cut_short(transfer, ErrorClass.LOCAL, "the sender was closed before the answer came", now)
+        self._cut_short(transfer, ErrorClass.LOCAL, "Relay shut down before the response arrived", now)
 
     def _let_go(self) -> None:
         if self._sweep_timer is not None:
@@ -143,13 +141,13 @@ class HttpSender(Generic[Token]):
 
     @property
     def in_flight(self) -> int:
-        """Requests that were submitted and whose facts were not yet delivered."""
+        """The number of submitted requests whose result has not been reported yet."""
         return len(self._live) + len(self._finished)
 
     def submit(self, batch: Sequence[tuple[Token, OutboundRequest]]) -> None:
-        """Take requests. Never blocks; each comes back through `deliver`.
+        """Start requests without blocking. Each result is passed to `on_results`.
 
-        Raises `RuntimeError` unless started, and takes none then: whoever hears of it may count on nothing being sent.
+        Raises `RuntimeError` if the sender is not open, in which case nothing is sent.
         """
         if not self._open:
             raise RuntimeError("the sender is not open")
@@ -160,24 +158,24 @@ class HttpSender(Generic[Token]):
             self._take(token, request, now)
         try:
             self._wire.run()
-        except Exception as fault:  # noqa: BLE001 - they were taken: what the sweep finds of them comes back
-            self._on_fault("the requests could not be begun at once", fault)
+        except Exception as fault:  # noqa: BLE001 - the requests were accepted, and the sweep will finish them
+            self._on_fault("failed to start the submitted requests", fault)
 
-    # -- one request's way --------------------------------------------------------------------------------------------
+    # The lifecycle of one request.
 
     def _take(self, token: Token, request: OutboundRequest, now: float) -> None:
         try:
             transfer = self._begun(token, request, now)
-        except Exception as fault:  # noqa: BLE001 - one request's bug must not keep the others from leaving
+        except Exception as fault:  # noqa: BLE001 - one request's bug must not block the others
             fault.add_note(str(token))
-            self._on_fault("a request could not be begun", fault)
-            self._finish(token, SendFacts(error_class=ErrorClass.LOCAL, detail="the request could not be begun"))
+            self._on_fault("failed to start a request", fault)
+            self._finish(token, SendFacts(error_class=ErrorClass.LOCAL, detail="the request could not be started"))
             return
         if transfer is not None:
             self._guarded(transfer, self._proceed, now)
 
     def _begun(self, token: Token, request: OutboundRequest, now: float) -> Transfer[Token] | None:
-        """A live transfer for the request; None for one that was refused, and so has its facts already."""
+        """Return a transfer for the request. If its URL is not allowed, report that and return None."""
         route = self._routes.find(request.url)
         if isinstance(route, Refusal):
             self._finish(token, SendFacts(error_class=errors.refused_class(route.reason), detail=route.detail))
@@ -188,28 +186,28 @@ class HttpSender(Generic[Token]):
         return transfer
 
     def _guarded(self, transfer: Transfer[Token], step: Callable[[Transfer[Token], float], object], now: float) -> None:
-        """Take a step of a live transfer; a bug in it ends that transfer, and none but that one."""
+        """Run one step of a transfer. An unexpected exception fails only that transfer."""
         turn = transfer.turn
         try:
             step(transfer, now)
-        except Exception as fault:  # noqa: BLE001 - every request comes back, whatever breaks
+        except Exception as fault:  # noqa: BLE001 - every request needs a result after any error
             self._broke(transfer, turn, fault)
 
     def _broke(self, transfer: Transfer[Token], turn: int, fault: Exception) -> None:
-        """End the request that a transfer had in that `turn`, if it did not end before the bug showed."""
+        """Log the exception and fail the transfer's request, unless that request has already finished."""
         is_under_way = transfer.turn == turn and transfer.curl in self._live
         if is_under_way:
             fault.add_note(str(transfer.token))
-        self._on_fault("a request could not go on", fault)
+        self._on_fault("unexpected error during a request", fault)
         if is_under_way:
-            # Nothing is asked of the transfer or of libcurl for these facts: it may be they that broke.
+            # Build the result without calling the transfer or libcurl, because either may have caused the error.
             sent = transfer.has_left or transfer.on_wire_at is not None
             error = ErrorClass.CUT_SHORT if sent else ErrorClass.LOCAL
-            self._end(transfer, SendFacts(error_class=error, detail="the request could not go on"))
+            self._end(transfer, SendFacts(error_class=error, detail="an internal error interrupted the request"))
 
     def _make_transfer(self) -> Transfer[Token]:
         transfer: Transfer[Token] = Transfer(self._setting)
-        # Handles live as long as the sender: kept connections refer to those that opened them.
+        # Handles live as long as the sender, because reused connections refer to the handle that opened them.
         self._all.append(transfer)
         return transfer
 
@@ -230,7 +228,7 @@ class HttpSender(Generic[Token]):
 
     def _resolved_later(self, transfer: Transfer[Token], turn: int, answer: Answer) -> None:
         if transfer.turn != turn:
-            return  # the request that waited came to its end, and another may have its transfer
+            return  # The request has finished, and its transfer may have been reused.
         self._guarded(transfer, lambda waiting, _: self._resolved(waiting, answer), self._clock())
         self._wire.run()
 
@@ -246,7 +244,7 @@ class HttpSender(Generic[Token]):
             self._launch(transfer, now)
 
     def _launch(self, transfer: Transfer[Token], now: float) -> None:
-        """Put a transfer on the wire, or in the queue while there is no place."""
+        """Start a transfer, or queue it if no connection slot is free."""
         if not self._places.has_room(transfer.route.origin):
             transfer.had_to_wait = True
             self._places.wait(transfer.route.origin, transfer)
@@ -265,7 +263,7 @@ class HttpSender(Generic[Token]):
         self._places.take(transfer.route.origin)
 
     def _take_off_wire(self, transfer: Transfer[Token]) -> None:
-        """Give its place back; nothing to do for one that has none."""
+        """Free the transfer's connection slot, if it has one."""
         if transfer.on_wire_at is None:
             return
         transfer.on_wire_at = None
@@ -277,16 +275,16 @@ class HttpSender(Generic[Token]):
         for curl, code, text in finished:
             transfer = self._live.get(curl)
             if transfer is None:
-                continue  # a bug has ended it before libcurl did
+                continue  # An unexpected exception has already ended it.
             turn = transfer.turn
             try:
                 self._conclude(transfer, code, text, now)
-            except Exception as fault:  # noqa: BLE001 - one request's bug must not keep the others' facts
+            except Exception as fault:  # noqa: BLE001 - one request's bug must not lose the other results
                 self._broke(transfer, turn, fault)
         self._launch_waiting(now)
 
     def _conclude(self, transfer: Transfer[Token], code: int, text: str, now: float) -> None:
-        """End a transfer that libcurl has finished, or repeat it."""
+        """Report or retry a transfer that libcurl has finished."""
         if code and transfer.died_with_its_connection(code):
             self._try_again(transfer, now)
             return
@@ -295,9 +293,9 @@ class HttpSender(Generic[Token]):
         self._end(transfer, transfer.facts(code, text, now))
 
     def _try_again(self, transfer: Transfer[Token], now: float) -> None:
-        """Repeat, once and at once, what a dead kept connection spoiled. It keeps its place."""
+        """Retry once, immediately, after a reused connection turned out to be dead. The request keeps its slot."""
         since = transfer.on_wire_at
-        assert since is not None, "only a transfer that libcurl had can have died"
+        assert since is not None, "only an active transfer can lose its connection"
         transfer.has_left = True
         self._take_off_wire(transfer)
         transfer.renew(now)
@@ -309,7 +307,7 @@ class HttpSender(Generic[Token]):
             self._wire.run()
 
     def _launch_waiting(self, now: float) -> None:
-        """Give the places that became free to those that waited longest."""
+        """Give free slots to the longest-waiting requests."""
         if not self._places.anyone_waits:
             return
         while (transfer := self._places.next()) is not None:
@@ -318,39 +316,39 @@ class HttpSender(Generic[Token]):
         self._loop.call_soon(self._run)
 
     def _give_up(self, transfer: Transfer[Token], now: float) -> None:
-        """A request that found no place in its time says nothing about its endpoint."""
-        self._cut_short(transfer, ErrorClass.LOCAL, "no connection became free in time", now)
+        """Fail a request that timed out waiting for a slot. This is a local error."""
+        self._cut_short(transfer, ErrorClass.LOCAL, "timed out waiting for a free connection", now)
 
     def _end(self, transfer: Transfer[Token], facts: SendFacts) -> None:
-        """Deliver the facts of a live transfer, once, and make it free for another request."""
+        """Report the transfer's result and return the transfer to the pool."""
         facts = self._fairly(transfer, facts)
         del self._live[transfer.curl]
         self._finish(transfer.token, facts)
         try:
             self._take_off_wire(transfer)
             transfer.clear()
-        except Exception as fault:  # noqa: BLE001 - its facts are under way; only its handle is not used again
-            self._on_fault("a request's handle could not be cleared", fault)
+        except Exception as fault:  # noqa: BLE001 - the result is reported; only the handle is lost
+            self._on_fault("failed to reset a libcurl handle", fault)
         else:
             self._free.append(transfer)
 
     def _fairly(self, transfer: Transfer[Token], facts: SendFacts) -> SendFacts:
-        """The facts without a timeout that this process may have caused by having had no turns meanwhile."""
+        """Reclassify a timeout that a stall of this process may have caused."""
         if facts.error_class not in ON_OUR_CLOCK or facts.status_code is not None:
             return facts
         if not (transfer.held_up or self._is_stalled(self._clock())):
             return facts
-        detail = "this process was held up, so the time says nothing about the endpoint"
+        detail = "Relay was stalled, so the timeout is not attributed to the endpoint"
         return facts._replace(error_class=transfer.owned(ErrorClass.LOCAL), detail=detail)
 
     def _is_stalled(self, now: float) -> bool:
-        """Whether the loop's turns have just come back after they were missing for long."""
+        """Return whether the event loop has just resumed after a stall."""
         return now - self._sweep_due > STALL_SECONDS
 
     def _cut_short(self, transfer: Transfer[Token], error: ErrorClass, detail: str, now: float) -> None:
         self._end(transfer, transfer.cut_short(error, detail, now))
 
-    # -- facts out ----------------------------------------------------------------------------------------------------
+    # Reporting results.
 
     def _finish(self, token: Token, facts: SendFacts) -> None:
         self._finished.append((token, facts))
@@ -364,15 +362,15 @@ class HttpSender(Generic[Token]):
         if finished:
             try:
                 self._deliver(finished)
-            except Exception as fault:  # noqa: BLE001 - the others' facts still have to come
-                self._on_fault("facts could not be delivered", fault)
+            except Exception as fault:  # noqa: BLE001 - later results must still be reported
+                self._on_fault("the result callback failed", fault)
         if not self.in_flight:
             self._empty.set()
 
-    # -- the sweep ----------------------------------------------------------------------------------------------------
+    # The periodic sweep.
 
     def _sweep(self) -> None:
-        """Twice a second while anything is in flight: end what is silent, floods us, or waited too long for a place."""
+        """Abort transfers that are silent, flooding or queued too long. Runs twice a second while any is in flight."""
         self._sweep_timer = None
         try:
             now = self._clock()
@@ -382,8 +380,8 @@ class HttpSender(Generic[Token]):
             self._sweep_silent(now)
             self._sweep_waiting(now)
             self._wire.run()
-        except Exception as fault:  # noqa: BLE001 - the next sweep must come, whatever breaks
-            self._on_fault("a sweep was broken off", fault)
+        except Exception as fault:  # noqa: BLE001 - the next sweep must run after any error
+            self._on_fault("the timeout sweep failed", fault)
         finally:
             if self._live:
                 self._arm_sweep(self._clock())
@@ -393,8 +391,7 @@ class HttpSender(Generic[Token]):
         self._sweep_timer = self._loop.call_later(SWEEP_SECONDS, self._sweep)
 
     def _excuse(self, now: float) -> None:
-        """After a stall, in which the endpoints may have waited for us: silence is counted anew, and of what the other
-        bounds end later none is blamed."""
+        """After a stall, restart each read timeout and exempt the endpoints from blame for other timeouts."""
         for transfer in self._live.values():
             transfer.held_up = True
             transfer.moved_at = now
@@ -408,9 +405,7 @@ class HttpSender(Generic[Token]):
             self._guarded(transfer, partial(self._look_at, fd, alone=fd not in shared), now)
 
     def _look_at(self, fd: int, transfer: Transfer[Token], now: float, *, alone: bool) -> None:
-        """End a transfer whose connection (that it may have `alone`) moved no byte for too long since it was there,
-        or far too many.
-        """
+        """Abort a connected transfer that has been silent for too long or has received far too much data."""
         self._wire.watch_again(fd)
         if self._end_flooding(fd, transfer, now):
             return
@@ -423,7 +418,7 @@ class HttpSender(Generic[Token]):
             self._cut_short(transfer, ErrorClass.SILENCE_TIMEOUT, SILENT.format(allowed), now)
 
     def _look_at_lively(self, fds: set[int]) -> None:
-        """End the transfers on such sockets that flood us: by the next sweep they would have taken much time."""
+        """Check busy sockets for flooding now, because they could use a lot of CPU time before the next sweep."""
         now = self._clock()
         for transfer in list(self._live.values()):
             if transfer.on_wire_at is not None and (fd := progress.socket_of(transfer.curl)) in fds:
@@ -431,16 +426,16 @@ class HttpSender(Generic[Token]):
         self._launch_waiting(now)
 
     def _end_flooding(self, fd: int, transfer: Transfer[Token], now: float) -> bool:
-        """End a transfer whose connection brought far more than an answer has; answers whether it did."""
+        """Abort the transfer if it has received far more data than a response may have. Return whether it had."""
         flooded = transfer.is_flooded(fd)
         if flooded:
-            self._cut_short(transfer, ErrorClass.PROTOCOL, "far more came than an answer has", now)
+            self._cut_short(transfer, ErrorClass.PROTOCOL, "the response exceeded the size limit", now)
         return flooded
 
     def _sweep_waiting(self, now: float) -> None:
         for transfer in self._places.take_out(partial(_is_late, now=now)):
             self._guarded(transfer, self._give_up, now)
-        self._launch_waiting(now)  # what the sweep ended may have left places
+        self._launch_waiting(now)  # Aborted transfers may have freed slots.
 
     def _tell_loop(self, sentence: str, fault: BaseException) -> None:
         self._loop.call_exception_handler({"message": sentence, "exception": fault})

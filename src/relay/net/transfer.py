@@ -1,8 +1,8 @@
-"""A transfer: one libcurl handle, used again and again, and the request that it carries at the moment.
+"""A reusable libcurl handle and its current request.
 
-Owns the options, every one set on purpose, what libcurl calls during a transfer, and the making of facts. Invariants:
-nothing is raised out of a callback; no address is dialled that is not pinned and judged once more at that moment; a
-transfer that was cleared holds nothing of its request but the pin with its url, which the next one may share.
+This module sets libcurl's options, implements its callbacks and builds the result. Callbacks never raise. Each address
+must be pinned, and is checked against the egress policy again just before connecting. A cleared transfer keeps only the
+pin and its URL, which the next request may share.
 """
 
 from __future__ import annotations
@@ -28,13 +28,15 @@ Token = TypeVar("Token")
 SWITCHING_PROTOCOLS = 101
 
 PINNED_SECONDS = 2
-"""How long libcurl remembers the addresses of a pin, which it is told before every request. It walks through all it
-remembers after every request, so this is kept as short as its clock allows for sure."""
+"""How long libcurl caches a pin's addresses, which are set again before every request.
+
+libcurl scans its whole DNS cache after each request, so this is as short as its clock safely allows.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """What all transfers of a sender share. `opening` is called before a socket is made."""
+    """State shared by all of a sender's transfers. `before_open` is called before each socket is created."""
 
     policy: EgressPolicy
     limits: SendLimits
@@ -44,20 +46,19 @@ class Setting:
 
 
 class _Opened(socket.socket):
-    """A socket that pycurl copies and lets go of; the copy is libcurl's, and this one is closed without complaint."""
+    """A socket that closes without a `ResourceWarning` after pycurl duplicates it for libcurl."""
 
     __slots__ = ()
 
     def __del__(self) -> None:
-        if self.fileno() >= 0:  # it has none if it could not be made
+        if self.fileno() >= 0:  # There is no descriptor if creating the socket failed.
             self.close()
 
 
 class Transfer(Generic[Token]):
-    """A handle and its request. `begin` → `prepare` → libcurl → `facts` → `clear`, and again.
+    """A libcurl handle that is reused in the cycle `begin`, `prepare`, run, `result`, `clear`.
 
-    `turn` counts the requests that were cleared: who comes back to a transfer later can tell whether it is still the
-    same one.
+    `generation` increases with each `clear`, so a delayed callback can detect that its request has finished.
     """
 
     __slots__ = (
@@ -112,18 +113,18 @@ class Transfer(Generic[Token]):
         self._set_options()
 
     def begin(self, token: Token, request: OutboundRequest, route: Route, now: float) -> None:
-        """Take a request, whose time begins `now`; that of connecting begins anew once it has waited for a place."""
+        """Assign a request and start its timeout. The connect timeout restarts if it has to wait for a slot."""
         self.token, self.request, self.route = token, request, route
         self.submitted_at = self.connecting_since = now
         self.had_to_wait = self.has_left = self.held_up = False
 
     @property
     def deadline(self) -> float:
-        """When the request's whole time is over."""
+        """The time at which the request's total timeout expires."""
         return self.submitted_at + self.request.timeout_seconds
 
     def prepare(self, now: float) -> None:
-        """Tell libcurl everything about the request. Raises `Unsendable`; the route's pin must be fresh."""
+        """Set the request's libcurl options. The route's pin must be fresh. Raises `Unsendable`."""
         curl, request, pin = self.curl, self.request, self.route.pin
         assert pin is not None, "a route is resolved before a transfer uses it"
         curl.setopt(pycurl.HTTPHEADER, header_lines(request.headers))
@@ -136,10 +137,10 @@ class Transfer(Generic[Token]):
         self._set_times(now - self.submitted_at, now - self.connecting_since)
 
     def died_with_its_connection(self, code: int) -> bool:
-        """Whether a kept connection failed before the answer began, so that it says nothing about the endpoint.
+        """Return whether a reused connection failed before the response began, which is not the endpoint's fault.
 
-        libcurl takes the next kept connection by itself, but gives up after five, and all may be dead. By the time it
-        wants a new one, it may have forgotten the addresses.
+        libcurl retries on other idle connections but gives up after five, and all may be dead. By the time it opens a
+        new one, the pinned addresses may have expired.
         """
         if self._dialled or self._head or self._fresh:
             return False
@@ -148,7 +149,7 @@ class Transfer(Generic[Token]):
         return code in errors.OF_THE_CONNECTION
 
     def renew(self, now: float) -> None:
-        """Make ready for one more try, on a connection of its own, within what is left of the total time."""
+        """Prepare to retry on a new connection within the remaining time."""
         self._fresh = True
         self.curl.setopt(pycurl.FRESH_CONNECT, 1)
         self._tell_addresses()
@@ -156,43 +157,43 @@ class Transfer(Generic[Token]):
         self._set_times(now - self.submitted_at, 0.0)
 
     def _tell_addresses(self) -> None:
-        """Tell libcurl the addresses behind the pin's name. It takes them once, at the beginning of a transfer."""
-        assert self._pin is not None, "a transfer is prepared before it is renewed"
+        """Give libcurl the pinned addresses. It reads them once, at the start of a transfer."""
+        assert self._pin is not None, "a transfer is prepared before it is retried"
         if self._pin.resolve:
             self.curl.setopt(pycurl.RESOLVE, self._pin.resolve)
 
     @property
     def is_new_connection(self) -> bool:
-        """Whether the transfer opened its connection."""
+        """Whether the transfer opened a new connection."""
         return self._dialled
 
     @property
     def is_connected(self) -> bool:
-        """Whether the transfer has a connection that is ready for its request, TLS included."""
+        """Whether the connection is established, including the TLS handshake."""
         return self._connected_after() is not None
 
     @property
     def is_multiplexed(self) -> bool:
-        """Whether the transfer, which ended, spoke HTTP/2."""
+        """Whether the finished transfer used HTTP/2."""
         version: int = self.curl.getinfo(pycurl.INFO_HTTP_VERSION)
         return version == pycurl.CURL_HTTP_VERSION_2_0
 
     def facts(self, code: int, text: str, now: float) -> SendFacts:
-        """What came of it, by libcurl's error code (0 for none) and text."""
+        """Build the result from libcurl's error code (0 for none) and message."""
         if not code:
             if response.has_two_lengths(self._head):
                 self._spoil()
             return self._answered(None, "", now)
         if code == pycurl.E_WRITE_ERROR and self._body_seen > self._setting.limits.response_cap_bytes:
-            return self._answered(None, "the response is longer than the cap; the rest was not read", now)
+            return self._answered(None, "the response body exceeded the size limit and was truncated", now)
         error, detail = self._explain(code, text, now)
         return self._answered(error, detail, now)
 
     def is_flooded(self, fd: int) -> bool:
-        """Whether more came on its connection than the longest answer that is read takes.
+        """Return whether the connection has received more than the largest allowed response.
 
-        libcurl reads what frames a body, chunk extensions above all, without end and without a word to anybody. On a
-        kept connection only what comes from the first look on is known to be this answer's.
+        libcurl reads framing data, especially chunk extensions, without any limit or callback. On a reused connection,
+        counting starts at the first check, because earlier bytes may belong to other responses.
         """
         received = progress.bytes_received(self.curl, fd)
         if received is None:
@@ -208,14 +209,14 @@ class Transfer(Generic[Token]):
             progress.spoil(fd)
 
     def cut_short(self, error: ErrorClass, detail: str, now: float) -> SendFacts:
-        """What came of it until it was ended from here."""
+        """Build the result of a transfer that Relay aborted."""
         if self.on_wire_at is None:
             phases = Phases(total_ms=(now - self.submitted_at) * 1000)
             return SendFacts(error_class=self.owned(error), detail=detail, phases=phases)
         return self._answered(error, detail, now)
 
     def clear(self) -> None:
-        """Forget the request, libcurl's copies included: its headers may hold a customer's credentials."""
+        """Discard the request, including libcurl's copies, because its headers may contain credentials."""
         self.curl.unsetopt(pycurl.HTTPHEADER)
         self.curl.setopt(pycurl.POSTFIELDS, b"")
         if self._fresh:
@@ -235,14 +236,14 @@ class Transfer(Generic[Token]):
         self._local_trouble = ""
         self.moved = self.received_before = -1
 
-    # -- options ------------------------------------------------------------------------------------------------------
+    # libcurl options.
 
     def _set_options(self) -> None:
         curl, limits = self.curl, self._setting.limits
         options: tuple[tuple[int, int | str], ...] = (
             (pycurl.NOSIGNAL, 1),
             (pycurl.POST, 1),
-            # exactly this url, and nobody between: no redirects, no proxy and no .netrc from the environment
+            # Request exactly this URL: no redirects, and no proxy or .netrc from the environment.
             (pycurl.PROTOCOLS, pycurl.PROTO_HTTP | pycurl.PROTO_HTTPS),
             (pycurl.REDIR_PROTOCOLS, 0),
             (pycurl.FOLLOWLOCATION, 0),
@@ -250,7 +251,7 @@ class Transfer(Generic[Token]):
             (pycurl.PROXY, ""),
             (pycurl.NOPROXY, "*"),
             (pycurl.NETRC, pycurl.NETRC_IGNORED),
-            # certificates are verified against authorities that are named here, whatever the environment says
+            # Verify certificates against our CA bundle, regardless of the environment.
             (pycurl.SSL_VERIFYPEER, 1),
             (pycurl.SSL_VERIFYHOST, 2),
             (pycurl.CAINFO, str(self._setting.authorities)),
@@ -258,28 +259,28 @@ class Transfer(Generic[Token]):
             (pycurl.SSL_ENABLE_ALPN, 1),
             (pycurl.HTTP_VERSION, pycurl.CURL_HTTP_VERSION_2TLS),
             (pycurl.HTTP09_ALLOWED, 0),
-            # the body of a response is taken as it is: decompression is how a small one becomes a large one
+            # Never decompress responses, to rule out decompression bombs.
             (pycurl.HTTP_CONTENT_DECODING, 0),
             (pycurl.TCP_NODELAY, 1),
             (pycurl.TCP_KEEPALIVE, 1),
             (pycurl.DNS_CACHE_TIMEOUT, PINNED_SECONDS),
             (pycurl.MAXAGE_CONN, limits.idle_seconds),
             (pycurl.MAXLIFETIME_CONN, limits.lifetime_seconds),
-            # a request waits for no other's connection, not even to learn whether it can be shared
+            # Do not wait for another request's connection to learn whether it supports multiplexing.
             (pycurl.PIPEWAIT, 0),
         )
         for option, value in options:
             curl.setopt(option, value)
         curl.unsetopt(pycurl.CAPATH)
-        curl.setopt(pycurl.USERAGENT, "")  # pycurl would introduce itself
-        # A built-in as the callback: no Python runs for the lines of a head, which libcurl itself bounds.
+        curl.setopt(pycurl.USERAGENT, "")  # Suppress pycurl's default.
+        # A built-in callback runs no Python code per header line. libcurl limits the size of the headers.
         curl.setopt(pycurl.HEADERFUNCTION, self._head.append)
         curl.setopt(pycurl.WRITEFUNCTION, self._take_body)
         curl.setopt(pycurl.OPENSOCKETFUNCTION, self._open)
         curl.setopt(pycurl.RESOLVER_START_FUNCTION, self._resolving)
 
     def _set_times(self, spent: float, spent_connecting: float) -> None:
-        """What is left of the request's times after so many seconds; set anew only where it differs."""
+        """Set the remaining timeouts, skipping the calls if the values have not changed."""
         total = max(1, int((self.request.timeout_seconds - spent) * 1000))
         connect = max(1, int((self._setting.limits.connect_seconds - spent_connecting) * 1000))
         if total != self._total_ms:
@@ -289,10 +290,10 @@ class Transfer(Generic[Token]):
             self.curl.setopt(pycurl.CONNECTTIMEOUT_MS, connect)
             self._connect_ms = connect
 
-    # -- what libcurl calls: nothing may be raised from here ---------------------------------------------------------
+    # libcurl callbacks. They must not raise.
 
     def _take_body(self, data: bytes) -> int | None:
-        """Keep the head of the body; beyond the cap, refuse the bytes, which makes libcurl drop the connection."""
+        """Keep the start of the body. Past the size limit, return 0, which makes libcurl drop the connection."""
         self._body_seen += len(data)
         limits = self._setting.limits
         if len(self._snippet) < limits.snippet_bytes:
@@ -300,12 +301,12 @@ class Transfer(Generic[Token]):
         return None if self._body_seen <= limits.response_cap_bytes else 0
 
     def _resolving(self) -> int:
-        """Let libcurl read an address; a name that it does not remember it must never ask the system for."""
+        """Allow libcurl to parse a literal address, but never to look up a hostname."""
         self._lost_pin = self._pin is None or bool(self._pin.resolve)
         return int(self._lost_pin)
 
     def _open(self, _purpose: int, address: pycurl.CurlSockAddr) -> socket.socket | int:
-        """Make the socket for an address that libcurl is about to dial, if it is one of the judged ones."""
+        """Create the socket for an address that libcurl is about to connect to, if the address is allowed."""
         try:
             self._dialled = True
             refusal = self._judge(str(address.addr[0]), address.addr[1])
@@ -315,54 +316,56 @@ class Transfer(Generic[Token]):
             self._setting.opening()
             return _Opened(address.family, address.socktype, address.protocol)
         except OSError as fault:
-            self._local_trouble = fault.strerror or "no socket"
-        except Exception as fault:  # noqa: BLE001 - libcurl is written in C: an exception has nowhere to go
-            self._local_trouble = "no socket"
-            self._setting.on_fault("a socket cannot be opened", fault)
+            self._local_trouble = fault.strerror or "could not open a socket"
+        except Exception as fault:  # noqa: BLE001 - an exception cannot propagate through libcurl
+            self._local_trouble = "could not open a socket"
+            self._setting.on_fault("failed to open a socket", fault)
         return pycurl.SOCKET_BAD
 
     def _judge(self, ip: str, port: int) -> Refusal | None:
         if self._pin is None or ip not in self._pin.addresses:
-            return Refusal(RefusalReason.UNREADABLE_ADDRESS, "the dialled address is not the one that was judged")
+            return Refusal(
+                RefusalReason.UNREADABLE_ADDRESS, "the connection address differs from the validated address"
+            )
         return judge_address(self._setting.policy, ip, port)
 
-    # -- facts --------------------------------------------------------------------------------------------------------
+    # Building the result.
 
     def _answered(self, error: ErrorClass | None, detail: str, now: float) -> SendFacts:
-        """The facts of a transfer that libcurl had. A status counts once its head is complete."""
+        """Build the result of a started transfer. The status counts only if the headers are complete."""
         getinfo = self.curl.getinfo
         status: int | None = getinfo(pycurl.RESPONSE_CODE)
         if status == SWITCHING_PROTOCOLS:
-            error, detail = ErrorClass.PROTOCOL, "the protocol was switched without being asked"
+            error, detail = ErrorClass.PROTOCOL, "the server switched protocols unexpectedly"
         if not status or status < 200 or not response.is_complete(self._head):
             status = None
             if error is None:
-                error, detail = ErrorClass.RESET, "the connection was closed in the middle of the response's head"
+                error, detail = ErrorClass.RESET, "the connection closed before the response headers were complete"
             error = self.owned(error)
         elif not response.has_status_line(self._head):
-            status, error, detail = None, ErrorClass.PROTOCOL, "the status line of the response cannot be read"
+            status, error, detail = None, ErrorClass.PROTOCOL, "the response status line is malformed"
             self._spoil()
-        # Nobody asks for the headers of a success, and reading them costs a tenth of what sending does.
+        # Headers of successful responses are never used, and parsing them would add a tenth to the cost of a send.
         headers = () if status is None or status < 300 else response.read_headers(self._head)
         return SendFacts(status, error, headers, self._snippet, detail, self._phases(now))
 
     def owned(self, error: ErrorClass) -> ErrorClass:
-        """Trouble of this side is LOCAL only while nothing of the request can have left it."""
+        """Change LOCAL to CUT_SHORT if any part of the request may have been sent."""
         return ErrorClass.CUT_SHORT if error is ErrorClass.LOCAL and self._may_have_left() else error
 
     def _may_have_left(self) -> bool:
-        """Whether any byte of the request may be on its way; in doubt it is.
+        """Return whether any byte of the request may have been sent. If unsure, return True.
 
-        libcurl writes as soon as a connection is ready. How much it wrote, it counts only afterwards, and over TLS not
-        before the whole of a block is out; but it does not forget what went to a kept connection that then died.
+        libcurl writes as soon as the connection is ready, but counts the bytes only afterward, and over TLS only per
+        complete block. Its count does include bytes written to a reused connection that then failed.
         """
         if self.has_left or self.on_wire_at is None:
             return self.has_left
         return bool(self._connected_after() or self.curl.getinfo(pycurl.REQUEST_SIZE))
 
     def _phases(self, now: float) -> Phases:
-        """The transfer's time, cut into consecutive spans; libcurl's instants are microseconds since it began."""
-        assert self.on_wire_at is not None, "only a transfer that libcurl had has phases"
+        """Split the transfer's duration into consecutive phases. libcurl reports microseconds since the start."""
+        assert self.on_wire_at is not None, "only a started transfer has phases"
         getinfo = self.curl.getinfo
         total_ms = (now - self.submitted_at) * 1000
         ready = self._connected_after()
@@ -373,7 +376,7 @@ class Transfer(Generic[Token]):
             connect_ms += ready / 1000
         if not self._head and getinfo(pycurl.SIZE_UPLOAD_T) < len(self.request.body):
             return Phases(0.0, connect_ms, None, None, total_ms)
-        # An early answer may begin before the request was written to its end.
+        # The response can start before the request is fully written.
         sent = max(ready, getinfo(pycurl.POSTTRANSFER_TIME_T))
         if not self._head:
             return Phases(0.0, connect_ms, (sent - ready) / 1000, None, total_ms)
@@ -381,9 +384,9 @@ class Transfer(Generic[Token]):
         return Phases(0.0, connect_ms, (sent - ready) / 1000, (first_byte - sent) / 1000, total_ms)
 
     def _connected_after(self) -> int | None:
-        """After how many microseconds the connection, with TLS where there is TLS, was ready; None if it never was.
+        """Return the microseconds until the connection was ready, including TLS, or None if it never was.
 
-        libcurl fills in what is missing of its other instants when a transfer fails, but not these two.
+        When a transfer fails, libcurl fills in its other missing timings, but not the connect and TLS times.
         """
         getinfo = self.curl.getinfo
         if self._lost_pin:
@@ -396,10 +399,10 @@ class Transfer(Generic[Token]):
         return ready or None
 
     def _explain(self, code: int, text: str, now: float) -> tuple[ErrorClass, str]:
-        """The class and the sentence of a failure: first what this side did, then what libcurl says.
+        """Return a failure's error class and message. Local causes take precedence over libcurl's error.
 
-        What became of an address's socket counts only if no address was connected to. That this side had none for one
-        of several addresses counts only if the system was not asked to connect to any other.
+        A rejected address matters only if no address connected. A failure to create a socket matters only if no other
+        address was tried.
         """
         getinfo = self.curl.getinfo
         system_error = getinfo(pycurl.OS_ERRNO)
@@ -409,16 +412,18 @@ class Transfer(Generic[Token]):
             if self._local_trouble and not system_error:
                 return ErrorClass.LOCAL, self._local_trouble
         if self._lost_pin or code == pycurl.E_COULDNT_RESOLVE_HOST:
-            self._setting.on_fault("libcurl looked for an address itself", RuntimeError(text))
-            return ErrorClass.LOCAL, "the address was not at hand"
+            self._setting.on_fault("libcurl tried to resolve a hostname itself", RuntimeError(text))
+            return ErrorClass.LOCAL, "the resolved address was no longer available"
         if code == pycurl.E_OPERATION_TIMEDOUT and self._ended_connecting(now):
             return ErrorClass.CONNECT_TIMEOUT, errors.sentence(text)
         error = errors.error_class(code, system_error, text)
         if error is ErrorClass.TOTAL_TIMEOUT and self.had_to_wait:
-            return ErrorClass.LOCAL, "part of the time went by while no connection was free"
+            return ErrorClass.LOCAL, "timed out after waiting for a free connection"
         return error, errors.sentence(text)
 
     def _ended_connecting(self, now: float) -> bool:
-        """Whether it was the bound of connecting that ended a transfer. libcurl counts in whole milliseconds, so the
-        whole time may be over a little before this process's deadline."""
+        """Return whether the connect timeout, rather than the total timeout, ended the transfer.
+
+        libcurl counts whole milliseconds, so its total timeout can expire slightly before `deadline`.
+        """
         return not self.is_connected and self._connect_ms < self._total_ms and now < self.deadline
