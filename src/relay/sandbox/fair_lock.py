@@ -1,8 +1,4 @@
-"""Taking turns at one thing, tenant by tenant.
-
-Owns the order: whoever waits is served in the order of coming within its tenant, and the tenants one after the other.
-Invariant: however many wait of one tenant, another one's next waits for one of them at most, besides the one under way.
-"""
+"""A lock that is fair across tenants."""
 
 from __future__ import annotations
 
@@ -13,16 +9,19 @@ from contextlib import asynccontextmanager
 
 
 class Turns:
-    """The turns at one thing."""
+    """A lock granted round-robin across tenants, and first in, first out within each tenant.
+
+    A tenant's next waiter waits for the current holder and at most one waiter of each other tenant.
+    """
 
     def __init__(self) -> None:
-        # in the order of their next turns
+        # Tenants are ordered by who gets the lock next.
         self._waiting: dict[str, deque[asyncio.Future[None]]] = {}
         self._is_taken = False
 
     @asynccontextmanager
     async def turn(self, tenant: str) -> AsyncIterator[None]:
-        """One turn, for as long as the block lasts."""
+        """Hold the lock for the duration of the block."""
         await self.take(tenant)
         try:
             yield
@@ -30,7 +29,7 @@ class Turns:
             self.give()
 
     async def take(self, tenant: str) -> None:
-        """Wait for a turn; `give` must follow."""
+        """Wait for the lock. The caller must call `release`."""
         if not self._is_taken:
             self._is_taken = True
             return
@@ -42,12 +41,12 @@ class Turns:
             if mine.cancelled():
                 self._leave(tenant, mine)
             else:
-                # the turn came in the moment of leaving
+                # The lock was granted just as the task was canceled.
                 self.give()
             raise
 
     def give(self) -> None:
-        """End a turn: the next one's begins."""
+        """Pass the lock to the next waiter, if any."""
         while self._waiting:
             tenant = next(iter(self._waiting))
             line = self._waiting.pop(tenant)

@@ -1,11 +1,8 @@
-"""JSON Schemas compiled, and payloads looked at with them: one call each, in the process that calls.
+"""Compile JSON Schemas and validate payloads in the calling process.
 
-Owns the library that does it, and how it is held: draft 2020-12, nothing is ever fetched, regular expressions run on an
-engine that is linear in the text, `format` says what is meant and is not checked. Whether a schema may be compiled here
-at all, and how much work a look is, is the domain's to say. Invariant: numbers are compared exactly, and no payload is
-ever written anew: what is read here is thrown away.
-
-Source: JSON Schema 2020-12, validation 7.2.1 (`format` is an annotation unless asked for).
+Schemas use draft 2020-12. Remote references are never fetched, regular expressions run in linear time, and `format` is
+only an annotation (JSON Schema Validation 2020-12, section 7.2.1). Numbers are compared exactly. A parsed payload is
+discarded after validation and never serialized again.
 """
 
 from __future__ import annotations
@@ -23,25 +20,25 @@ from relay.web.json_bodies import check_utf8, lenient, without_halves
 from relay.web.problems import MOST_FAULTS, FieldFault, Refused, pointer
 
 MOST_PATTERN_BYTES = 1024 * 1024
-"""What one regular expression may take once it is compiled."""
+"""Maximum size of one compiled regular expression."""
 
 _LONGEST_DETAIL = 300
 
 _FAR = Decimal("1E+999999999999999999")
-"""Stands for numbers beyond what a decimal holds, which no schema can tell from it."""
+"""A substitute for numbers too large for `Decimal`. No schema can distinguish them from it."""
 
 _LONGEST_INTEGER = 1_000
-"""Digits of the longest number that becomes an integer: Python takes a time for it that grows with the square."""
+"""Longer integers are parsed as `Decimal`, because `int` takes quadratic time."""
 
-_NO_PATTERN = "is no regular expression that runs in linear time: leave out look-around and back-references"
+_NO_PATTERN = "must be a regular expression that runs in linear time, without lookarounds or backreferences"
 
 
 class NoJson(ValueError):
-    """The bytes are no JSON, or are nested too deeply."""
+    """The input is not valid JSON or is nested too deeply."""
 
 
 class Unusable(Exception):
-    """A schema that is none; `fault` says where and why."""
+    """The schema is invalid. `error` has the location and the reason."""
 
     def __init__(self, fault: FieldFault) -> None:
         super().__init__(f"{fault.pointer}: {fault.detail}")
@@ -49,21 +46,17 @@ class Unusable(Exception):
 
 
 class Compiled(Protocol):
-    """A schema, ready to look at values."""
+    """A compiled schema."""
 
-    def is_valid(self, instance: object) -> bool:
-        """Whether the value fits."""
-        ...
+    def is_valid(self, instance: object) -> bool: ...
 
-    def iter_errors(self, instance: object) -> Iterable[ValidationError]:
-        """What is wrong with it."""
-        ...
+    def iter_errors(self, instance: object) -> Iterable[ValidationError]: ...
 
 
 def read_json(text: bytes) -> object:
-    """What the text says: the last one of repeated names, numbers exactly, U+FFFF for half a surrogate pair.
+    """Parse JSON with exact numbers. Raises `InvalidJson`.
 
-    Raises `NoJson`.
+    The last of any duplicate keys wins, and a lone surrogate becomes U+FFFF.
     """
     try:
         check_utf8(text)
@@ -76,13 +69,13 @@ def read_json(text: bytes) -> object:
 
 
 def compile_schema(schema: object) -> Compiled:
-    """A schema that the domain has let through. Raises `Unusable`."""
+    """Compile a schema that has passed the domain's limits. Raises `SchemaCompileError`."""
     try:
         return _validator(schema, mask="the value")
     except ValidationError:
         pass
     try:
-        # what is wrong in a schema may be shown; what is wrong in a payload may not
+        # Compile again without masking. Errors may quote a schema, but never a payload.
         return _validator(schema, mask=None)
     except ValidationError as error:
         place = pointer(*error.instance_path)
@@ -91,14 +84,14 @@ def compile_schema(schema: object) -> Compiled:
 
 
 def faults_of(compiled: Compiled, value: object) -> list[FieldFault]:
-    """What is wrong with a value, empty if it fits: in words that repeat names of members, but no values."""
+    """Return the value's validation errors. The messages may contain property names but never values."""
     errors = islice(compiled.iter_errors(value), MOST_FAULTS)
     return [FieldFault(pointer(*error.instance_path), _shortened(error.message)) for error in errors]
 
 
 def _validator(schema: object, *, mask: str | None) -> Draft202012Validator:
     return Draft202012Validator(
-        schema,  # type: ignore[arg-type] # what is no schema is what it finds out
+        schema,  # type: ignore[arg-type] # the library checks that it is a schema
         retriever=_refuse_to_fetch,
         pattern_options=RegexOptions(size_limit=MOST_PATTERN_BYTES, dfa_size_limit=MOST_PATTERN_BYTES),
         validate_formats=False,
@@ -107,7 +100,7 @@ def _validator(schema: object, *, mask: str | None) -> Draft202012Validator:
 
 
 def _refuse_to_fetch(uri: str) -> NoReturn:
-    raise ValueError(f"{uri[:80]} is not fetched")
+    raise ValueError(f"remote references are not supported: {uri[:80]}")
 
 
 def _read_number(text: str) -> Decimal:
@@ -124,14 +117,14 @@ def _read_integer(text: str) -> int | Decimal:
 
 
 def _refuse_constant(name: str) -> NoReturn:
-    raise ValueError(f"{name} is no JSON")
+    raise ValueError(f"{name} is not valid JSON")
 
 
 _decode = lenient(msgspec.json.Decoder(float_hook=_read_number).decode)
 
 
 def _read_large(text: bytes) -> object:
-    """The slower way, for integers that are too long for the usual one."""
+    """Parse with the slower standard library, for integers that are too long for msgspec."""
     return json.loads(
         without_halves(text),
         parse_int=_read_integer,

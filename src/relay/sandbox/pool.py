@@ -1,11 +1,9 @@
-"""Schemas and payloads judged beside the event loop, in a process that is ended when it takes too long.
+"""Validate schemas and payloads in child processes that are killed if they take too long.
 
-Owns two such processes (`judge`): the start of each at its first question, the one question at a time, its end; and a
-spare one for the first, so that the replacement of one that took too long has started before it is asked. The second is
-for tenants of whose questions one took long: others do not wait for them, and they wait for each other in turn. The
-library holds the interpreter while it works, so threads would not help; and what a schema of a few hundred bytes can
-ask for has no bound, so the only one is a process that dies. Invariant: every question comes to an end, and none
-changes what another is answered.
+Threads would not work: the library holds the GIL, and even a small schema can take unbounded time. There are two
+workers, each started on first use and handling one request at a time. The main worker has a spare, so it is replaced
+without delay. Tenants that recently had a slow request use the second worker, where they delay only each other. Every
+request finishes, and none affects another's result.
 """
 
 from __future__ import annotations
@@ -29,28 +27,30 @@ from relay.sandbox.worker import LENGTH_BYTES, Admitted, Admitting, Answer, Brok
 from relay.web.problems import ErrorCode, FieldFault, Problem, Refused
 
 MOST_WAITING = 200
-"""How many questions of one tenant may wait for the one under way."""
+"""Maximum number of waiting requests per tenant and worker."""
 
 LONG_SECONDS = 0.05
-"""What a question may take of the judge's processor time and be an ordinary one."""
+"""A request that uses more CPU time than this is slow."""
 
 WATCHED_QUESTIONS = 100
-"""How many ordinary questions it takes until a tenant that had another one is back among the others."""
+"""Number of consecutive fast requests after which a tenant returns to the main worker."""
 
 SECOND_NICENESS = 10
-"""The second judge's: what it takes shall not be taken from the gateway beside it."""
+"""The slow worker runs at low priority, so that it does not take CPU time from the gateway."""
 
 WAITING_SECONDS = 5.0
-"""How long a question waits for its turn."""
+"""Maximum time that a request waits for a worker."""
 
 ANSWERING_SECONDS = 5.0
-"""How long a question that has its turn waits to be answered, the start of a judge included. It has all of that however
-long it waited: what is behind its time in a long line would else be begun, given up, and cost a judge, one by one."""
+"""Maximum time for a response, including starting the worker.
 
-OVERLOADED = Problem(ErrorCode.OVERLOADED, "too many payloads wait to be checked against their schemas; try again")
+Time in the queue does not count. Otherwise each late request in a long queue would start, time out and kill a worker.
+"""
+
+OVERLOADED = Problem(ErrorCode.OVERLOADED, "Too many payloads are waiting for schema validation. Try again later.")
 
 _BEYOND = frozenset({worker.OUT_OF_TIME, signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS})
-"""What a judge dies of by its own work: time, and the ends of stack and memory."""
+"""Signals that mean a request exhausted the worker's CPU time, stack or memory."""
 
 _OURS = ("RELAY_", "PG", "DATABASE_URL")
 
@@ -58,49 +58,49 @@ logger = logging.getLogger(__name__)
 
 
 class BeyondBounds(Exception):
-    """No answer was found within the time and the memory that there is for it."""
+    """Validation exceeded its time or memory limit."""
 
 
 class _Lost(Exception):
-    """The judge is gone, and not by its own work."""
+    """The worker exited for a reason unrelated to the request."""
 
 
 @dataclass(frozen=True, slots=True)
 class Weighed:
-    """A schema that is one. `weight` times bytes bounds the work of a look; None: nothing but the judge does."""
+    """A valid schema. `weight` times the payload size bounds the validation cost. None means there is no bound."""
 
     weight: int | None
 
 
 class Judge:
-    """The judges of a process; each is made when it is first asked, and again when one was lost."""
+    """A process's validation workers. Each starts on first use and restarts after it exits."""
 
     def __init__(self) -> None:
         self._first, self._second = _Asking(niceness=0, has_spare=True), _Asking(niceness=SECOND_NICENESS)
         self._watched: dict[str, int] = {}
-        """How many ordinary questions are still wanted of a tenant that had a long one."""
+        """For each slow tenant, the number of fast requests needed to return to the main worker."""
 
     async def weigh(self, tenant: str, schema: bytes) -> Weighed | Sequence[FieldFault]:
-        """Whether this text is a schema that Relay takes, or what is wrong with it.
+        """Check a schema, and return its weight or its errors.
 
-        Raises `BeyondBounds`, and `Refused` (`overloaded`).
+        Raises `ValidationLimitExceeded`, or `Refused` (`overloaded`).
         """
         answer = await self._ask(tenant, Admitting(schema))
         return Weighed(answer.weight) if isinstance(answer, Admitted) else _faults(answer)
 
     async def look(self, tenant: str, schema: bytes, payload: bytes) -> Sequence[FieldFault]:
-        """What is wrong with a payload, nothing if it fits. The schema is one that was weighed. Raises as `weigh`."""
+        """Return the payload's errors against a schema that passed `check_schema`. Raises the same exceptions."""
         return _faults(await self._ask(tenant, Looking(schema, payload)))
 
     async def close(self) -> None:
-        """End the processes. A later question starts another one."""
+        """Stop the workers. A later request starts them again."""
         await self._first.close()
         await self._second.close()
 
     async def _ask(self, tenant: str, question: Question) -> Answer:
         if tenant not in self._watched:
             async with self._first.turn(tenant):
-                # what waited beside the one that took long is asked elsewhere
+                # The tenant may have had a slow request while this one was waiting.
                 if tenant not in self._watched:
                     return await self._ask_watching(self._first, tenant, question)
         async with self._second.turn(tenant):
@@ -124,7 +124,7 @@ class Judge:
 
 
 class _Asking:
-    """One judge, and those who wait for it."""
+    """One worker process and its queue of requests."""
 
     def __init__(self, *, niceness: int, has_spare: bool = False) -> None:
         self._niceness = niceness
@@ -135,7 +135,7 @@ class _Asking:
         self._spare: Process | None = None
 
     async def close(self) -> None:
-        """End the process, and the spare one."""
+        """Stop the worker and its spare."""
         async with self._turns.turn(""):
             await self._dismiss()
             self._process, self._spare = self._spare, None
@@ -143,7 +143,7 @@ class _Asking:
 
     @asynccontextmanager
     async def turn(self, tenant: str) -> AsyncIterator[None]:
-        """A tenant's turn to ask. Raises `Refused` (`overloaded`)."""
+        """Hold the worker for one of the tenant's requests. Raises `Refused` (`overloaded`)."""
         if self._waiting[tenant] >= MOST_WAITING:
             raise Refused(OVERLOADED)
         self._waiting[tenant] += 1
@@ -163,7 +163,10 @@ class _Asking:
                 del self._waiting[tenant]
 
     async def ask(self, question: Question) -> Said:
-        """The answer, in one's turn. Raises `BeyondBounds`, `Refused` (`overloaded`) and `TimeoutError`."""
+        """Send a request while holding the worker.
+
+        Raises `ValidationLimitExceeded`, `Refused` (`overloaded`) or `TimeoutError`.
+        """
         try:
             async with asyncio.timeout(ANSWERING_SECONDS):
                 return await self._ask_twice(question)
@@ -171,13 +174,13 @@ class _Asking:
             await self._keep_spare()
 
     async def _keep_spare(self) -> None:
-        """Have another judge start beside whatever comes next, so that nobody waits for that when this one is lost."""
+        """Start a spare worker in advance, so that no request waits for a replacement to start."""
         if self._has_spare and self._spare is None:
-            with suppress(OSError):  # there is no room for one; who needs it starts it, and says so
+            with suppress(OSError):  # The request that needs the worker tries again and reports the error.
                 self._spare = await _start(self._niceness)
 
     async def _ask_twice(self, question: Question) -> Said:
-        """A judge that somebody else ended is replaced, once."""
+        """Send a request, and retry once on a new worker if something else killed the first."""
         try:
             return await self._ask_once(question)
         except _Lost as fault:
@@ -186,13 +189,13 @@ class _Asking:
             return await self._ask_once(question)
         except _Lost as fault:
             told = {"detail": str(fault)}
-            logger.error("schema_judge_lost_again", extra={"fields": told})  # noqa: TRY400 - it says all there is
+            logger.error("schema_judge_lost_again", extra={"fields": told})  # noqa: TRY400 - a traceback adds nothing
             raise Refused(OVERLOADED) from None
 
     async def _ask_once(self, question: Question) -> Said:
         if self._process is not None and _has_ended(self._process):
-            # no question of anybody's has ended it; and to write to a pipe that is closed would be a bug
-            raise _Lost(f"exit code {await self._dismiss()}, between two questions")
+            # No request caused this exit. Do not write to the closed pipe.
+            raise _Lost(f"exit code {await self._dismiss()}, between requests")
         if self._process is None and self._spare is not None:
             self._process, self._spare = self._spare, None
             if _has_ended(self._process):
@@ -212,26 +215,26 @@ class _Asking:
                 raise BeyondBounds from None
             raise _Lost(f"exit code {code}, {type(fault).__name__}") from fault
         except BaseException:
-            # whoever asked has gone, and an answer to nobody's question must not be read as the next one's
+            # The caller was canceled. Stop the worker, so that the next request cannot read this response.
             await self._dismiss()
             raise
 
     async def _dismiss(self) -> int | None:
-        """End the process; answers its exit code."""
+        """Stop the worker and return its exit code."""
         process, self._process = self._process, None
         if process is None:
             return None
         if process.stdin is not None:
             process.stdin.close()
         if process.stdout is not None and not process.stdout.at_eof() and process.returncode is None:
-            with suppress(ProcessLookupError):  # it has ended just now
+            with suppress(ProcessLookupError):  # It has just exited.
                 process.kill()
         return await process.wait()
 
 
 @asynccontextmanager
 async def judging() -> AsyncIterator[Judge]:
-    """A judge, ended with the block."""
+    """Yield a pool and close it afterward."""
     judge_of_process = Judge()
     try:
         yield judge_of_process
@@ -254,7 +257,7 @@ async def _start(niceness: int) -> Process:
 
 
 def _environment(ours: Mapping[str, str]) -> dict[str, str]:
-    """What finds the interpreter's own things, and none of what Relay is told."""
+    """Return the environment without Relay's settings and database credentials."""
     return {name: value for name, value in ours.items() if not name.startswith(_OURS)}
 
 
@@ -263,6 +266,6 @@ def _faults(answer: Answer) -> Sequence[FieldFault]:
         case Found(faults):
             return [FieldFault(pointer, detail) for pointer, detail in faults]
         case Broken(traceback):
-            raise RuntimeError(f"the judge of schemas met a bug:\n{traceback}")
+            raise RuntimeError(f"unexpected error in the schema validator:\n{traceback}")
         case Admitted():
-            raise RuntimeError("the judge of schemas answered another question")
+            raise RuntimeError("the schema validator returned the wrong type of response")

@@ -1,8 +1,7 @@
-"""The judge: a process that compiles schemas and looks at payloads, and that may be lost.
+"""The child process that compiles schemas and validates payloads.
 
-Owns the loop of questions and answers on its two pipes, and the bound of each: processor time, by the system's own
-timer, because nothing in this process could end a look that has begun. What is asked, and what a lost judge means, is
-`judging`'s. Invariant: it reads nothing but its pipe and writes to nothing but its pipe; when that ends, so does it.
+It reads requests from stdin, writes responses to stdout, and exits when stdin closes. It does no other I/O. A running
+validation cannot be interrupted from Python, so a kernel CPU timer kills the process when a request takes too long.
 """
 
 from __future__ import annotations
@@ -21,13 +20,13 @@ from relay.sandbox.json_schema import Compiled, NoJson, Unusable, compile_schema
 from relay.web.problems import FieldFault
 
 ADMITTING_SECONDS = 1.0
-"""Processor time for examining and compiling a schema, which is done once for each by each gateway."""
+"""CPU time limit for checking and compiling a schema. Each gateway does this once per schema."""
 
 LOOKING_SECONDS = 0.25
-"""Processor time for one payload, the compiling of a schema that is new to this process included."""
+"""CPU time limit for one payload, including compiling its schema if that is not cached."""
 
 OUT_OF_TIME = signal.SIGPROF
-"""What a judge dies of that took longer, or more memory."""
+"""The signal that kills a worker that exceeds its time or memory limit."""
 
 MOST_MEMORY = 2 * 1024 * 1024 * 1024
 
@@ -37,32 +36,32 @@ _COMPILED_KEPT = 200
 
 
 class Admitting(msgspec.Struct, tag="admitting", array_like=True):
-    """Is this a schema, and how much work is it?"""
+    """A request to check a schema and estimate its cost."""
 
     schema: bytes
 
 
 class Looking(msgspec.Struct, tag="looking", array_like=True):
-    """What is wrong with this payload?"""
+    """A request to validate a payload."""
 
     schema: bytes
     payload: bytes
 
 
 class Admitted(msgspec.Struct, tag="admitted", array_like=True):
-    """It is, and a look at the data is bounded by its weight, or (None) by nothing but the judge's time."""
+    """The schema is valid. `weight` bounds the validation cost, or is None if only the time limit does."""
 
     weight: int | None
 
 
 class Found(msgspec.Struct, tag="found", array_like=True):
-    """What is wrong: with the schema that is none, or with the payload; pairs of pointer and detail."""
+    """The errors in a schema or payload, as (JSON pointer, detail) pairs."""
 
     faults: list[tuple[str, str]]
 
 
 class Broken(msgspec.Struct, tag="broken", array_like=True):
-    """A bug was met."""
+    """The worker raised an unexpected exception."""
 
     traceback: str
 
@@ -72,20 +71,22 @@ Answer = Admitted | Found | Broken
 
 
 class Said(msgspec.Struct, array_like=True):
-    """An answer, and the processor time that it took."""
+    """A result and the CPU time that it took."""
 
     answer: Answer
     seconds: float
 
 
-NO_JSON = FieldFault("", "the payload is no JSON, or nested too deeply, and its type has a schema")
+NO_JSON = FieldFault(
+    "", "the payload must be valid JSON and not too deeply nested, because its event type has a schema"
+)
 
 _questions = msgspec.msgpack.Decoder(Question)
 _compiled: dict[bytes, Compiled] = {}
 
 
 def answer(question: Question) -> Answer:
-    """The answer to one question, without any bound."""
+    """Handle one request. The caller applies the time limit."""
     try:
         if isinstance(question, Admitting):
             return _admit(question.schema)
@@ -93,12 +94,12 @@ def answer(question: Question) -> Answer:
     except MemoryError:
         signal.raise_signal(OUT_OF_TIME)
         raise
-    except Exception:  # noqa: BLE001 - it is told to whoever asked, whose log it belongs in
+    except Exception:  # noqa: BLE001 - the parent process logs it
         return Broken(traceback.format_exc())
 
 
 def serve(questions: BinaryIO, answers: BinaryIO) -> None:
-    """Answer until the questions end."""
+    """Handle requests until the input ends."""
     while len(length := questions.read(LENGTH_BYTES)) == LENGTH_BYTES:
         question = _questions.decode(questions.read(int.from_bytes(length, "big")))
         seconds = ADMITTING_SECONDS if isinstance(question, Admitting) else LOOKING_SECONDS
@@ -111,12 +112,12 @@ def serve(questions: BinaryIO, answers: BinaryIO) -> None:
 
 
 def main() -> None:
-    """Serve whoever started this process, which says how nice to others it is to be."""
+    """Serve the parent process. The only argument is the niceness."""
     os.nice(int(sys.argv[1]))
-    # an interrupt from a terminal is for everybody; this process ends with its pipe, and its end by time is no crash
+    # Ctrl-C reaches the whole process group. Ignore it, because this process exits when its pipe closes.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     signal.signal(OUT_OF_TIME, signal.SIG_DFL)
-    sys.set_int_max_str_digits(0)  # the library writes numbers that it refuses; the time for that is bounded here
+    sys.set_int_max_str_digits(0)  # Error messages can contain huge numbers. The CPU timer bounds the cost.
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     resource.setrlimit(resource.RLIMIT_DATA, (MOST_MEMORY, MOST_MEMORY))
     serve(sys.stdin.buffer, sys.stdout.buffer)
@@ -128,7 +129,7 @@ def _admit(text: bytes) -> Answer:
         work = examine(schema)
         compile_schema(schema)
     except NoJson:
-        return _found(FieldFault("", "the schema is no JSON, or nested too deeply"))
+        return _found(FieldFault("", "the schema is not valid JSON or is nested too deeply"))
     except InvalidSchema as fault:
         return _found(FieldFault(fault.pointer, fault.detail))
     except Unusable as unusable:
