@@ -6,11 +6,13 @@ import asyncio
 import contextlib
 import os
 import pwd
+import re
 import shutil
 import signal
 import subprocess
 import sys
 import tempfile
+import threading
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -20,7 +22,7 @@ import asyncpg
 import pytest
 
 import relay
-from relay.embedded import EmbeddedServer
+from relay.embedded import EmbeddedReplicas, EmbeddedServer, running_dsn
 from relay.embedded.layout import Layout
 from relay.embedded.postmaster import Postmaster
 from relay.embedded.programs import find_programs
@@ -109,13 +111,47 @@ def used(pristine: Path, data: Path) -> Path:
     return data
 
 
+@pytest.fixture(scope="package")
+def pristine_three():
+    """Create three stopped servers with one row in the table `kept`. Tests use copies of this directory."""
+    with data_folder() as folder:
+        servers = EmbeddedReplicas(folder, 3, quorum=2)
+        servers.start()
+        rows(running_dsn(folder), "CREATE TABLE kept AS SELECT 1 AS n")
+        servers.stop()
+        yield folder
+
+
+@pytest.fixture
+def folder(pristine_three, data):
+    """Copy the three stopped servers for one test."""
+    subprocess.run(["cp", "-a", pristine_three, data], check=True)
+    return data
+
+
+def message_with(*values):
+    """Build a `match=` pattern for a message that contains all these values, in any order."""
+    return "(?s)" + "".join(f"(?=.*{re.escape(str(value))})" for value in values)
+
+
+def give_up_at(*values):
+    """Return arguments for `start` that cancel it at the first progress line that contains all these values."""
+    give_up = threading.Event()
+
+    def on_progress(line):
+        if all(str(value) in line for value in values):
+            give_up.set()
+
+    return {"on_progress": on_progress, "give_up": give_up}
+
+
 @pytest.fixture
 def make_server() -> Iterator[Callable[..., EmbeddedServer]]:
     """Make servers that are stopped after the test."""
     with contextlib.ExitStack() as stack:
 
-        def make(folder: Path, settings: dict[str, str] | None = None) -> EmbeddedServer:
-            server = EmbeddedServer(folder, settings=settings)
+        def make(folder, **options):
+            server = EmbeddedServer(folder, **options)
             stack.callback(server.stop)
             return server
 

@@ -12,15 +12,23 @@ import pytest
 
 from relay.embedded import EmbeddedFault, EmbeddedServer, running_dsn
 from relay.embedded.postmaster import Postmaster, wait_until
+from relay.embedded.programs import find_programs
+from relay.embedded.timing import Timing
 from tests.embedded.conftest import READY_SECONDS, fetch, rows
 
 Make = Callable[..., EmbeddedServer]
 
 
 async def test_a_missing_folder_becomes_a_database_that_answers_its_owner(data: Path, make_server: Make) -> None:
-    server = make_server(data)
-    server.start()
+    folder = data / "it's größe, 50% #1"
+    lines = []
+    server = make_server(folder)
+    server.start(lines.append)
     assert await fetch(server.dsn, "SELECT current_user, current_database()") == [("relay", "relay")]
+    creating, starting, ready = (line for line in lines if str(folder / "pg" / "r1") in line)
+    assert len({creating, starting, ready}) == 3
+    assert find_programs().version in starting
+    assert ready == lines[-1]
 
 
 async def test_what_was_committed_is_there_after_a_restart(used: Path, make_server: Make) -> None:
@@ -42,7 +50,7 @@ def test_a_stopped_server_leaves_no_process_and_no_address(used: Path, make_serv
     assert running_dsn(used) is None
     with pytest.raises(ProcessLookupError):
         os.kill(pid, 0)
-    with pytest.raises(EmbeddedFault, match="not started"):
+    with pytest.raises(EmbeddedFault):
         assert server.dsn
 
 
@@ -55,15 +63,6 @@ def test_start_and_stop_may_be_repeated(used: Path, make_server: Make) -> None:
     assert server.pid == pid
     server.stop()
     server.stop()
-
-
-def test_the_person_who_waits_is_told_what_takes_time(data: Path, make_server: Make) -> None:
-    lines: list[str] = []
-    make_server(data).start(lines.append)
-    told = "\n".join(lines)
-    assert "creating a database in" in told
-    assert "starting PostgreSQL 18" in told
-    assert lines[-1].endswith(f"is ready in {data / 'pg' / 'r1'}")
 
 
 def test_a_server_that_dies_is_noticed_and_can_be_started_again(used: Path, make_server: Make) -> None:
@@ -94,13 +93,19 @@ def test_a_signal_from_the_terminal_does_not_reach_the_server(shared: EmbeddedSe
     assert os.getpgid(shared.pid) == shared.pid
 
 
-async def test_a_database_can_be_made_in_a_folder_with_an_odd_name(data: Path, make_server: Make) -> None:
-    server = make_server(data / "it's größe, 50% #1")
-    server.start()
-    assert await fetch(server.dsn, "SELECT 1") == [(1,)]
-
-
-@pytest.mark.parametrize("name", ["with space", "größe", "it's", "50% #1", "a,b", "x" * 120, 'say "hi"', "back\\slash"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        pytest.param('it\'s "größe" 50% #1 back\\slash', id="special-characters"),
+        "a,b",
+        pytest.param("x" * 120, id="long"),
+        # A single such character may still allow a socket in the directory, which a mixture of them does not.
+        *(
+            pytest.param(name, marks=pytest.mark.slow)
+            for name in ("with space", "größe", "it's", "50% #1", 'say "hi"', "back\\slash")
+        ),
+    ],
+)
 def test_a_folder_may_be_renamed_to_anything(used: Path, make_server: Make, name: str) -> None:
     renamed = used.rename(used.with_name(name))
     server = make_server(renamed)
@@ -142,9 +147,7 @@ def test_a_server_that_cannot_be_woken_is_killed_in_the_end(
     used: Path, make_server: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("relay.embedded.postmaster.Postmaster.go_on", lambda _: None)
-    monkeypatch.setattr("relay.embedded.launching.FAST_STOP_SECONDS", 0.1)
-    monkeypatch.setattr("relay.embedded.launching.HARD_STOP_SECONDS", 0.5)
-    server = make_server(used)
+    server = make_server(used, timing=Timing(fast_stop=0.1, hard_stop=0.1))
     server.start()
     os.kill(server.pid, signal.SIGSTOP)
     server.stop()

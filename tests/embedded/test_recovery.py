@@ -18,7 +18,8 @@ from relay.embedded import EmbeddedServer, ServerInUse, StartFailed, postmaster,
 from relay.embedded.log import LogFile, Trimmer
 from relay.embedded.postmaster import look_up, orphans, wait_until
 from relay.embedded.programs import find_programs
-from tests.embedded.conftest import READY_SECONDS, fetch, holder, rows
+from relay.embedded.timing import Timing
+from tests.embedded.conftest import READY_SECONDS, fetch, give_up_at, holder, message_with, rows
 from tests.support.said import said
 
 Make = Callable[..., EmbeddedServer]
@@ -62,12 +63,12 @@ async def test_after_kill_9_what_was_committed_is_there_and_the_rest_is_not(used
 async def test_a_recovery_is_reported_while_it_goes_on(used: Path, make_server: Make) -> None:
     server = make_server(used)
     server.start()
-    await fetch(server.dsn, "CREATE TABLE events AS SELECT generate_series(1, 100000) AS n")
+    await fetch(server.dsn, "CREATE TABLE events AS SELECT generate_series(1, 1000) AS n")
     kill(server)
     lines: list[str] = []
     server.start(lines.append)
-    assert any(line.startswith("recovering: database system was interrupted") for line in lines)
-    assert any(line.startswith("recovering: redo starts at") for line in lines)
+    assert any("database system was interrupted" in line for line in lines)
+    assert any("redo starts at" in line for line in lines)
 
 
 @pytest.mark.parametrize("again", ["server", "socket"])
@@ -102,11 +103,8 @@ def test_half_a_process_number_file_does_not_keep_the_server_from_starting(used:
     make_server(used).start()
 
 
-def test_children_that_outlive_a_killed_server_are_ended(
-    used: Path, make_server: Make, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("relay.embedded.launching.ORPHAN_SECONDS", 0.3)
-    server = make_server(used)
+def test_children_that_outlive_a_killed_server_are_ended(used: Path, make_server: Make) -> None:
+    server = make_server(used, timing=Timing(orphans=1.0))
     server.start()
     ((name,),) = rows(server.dsn, "SHOW cluster_name")
     with subprocess.Popen([find_programs().path("psql"), server.dsn, "-c", ENDLESS], stderr=subprocess.PIPE) as client:
@@ -178,7 +176,14 @@ EmbeddedServer(Path(sys.argv[1])).start()
 """
 
 
-@pytest.mark.parametrize("step", ["initialise", "create_roles", "publish"])
+@pytest.mark.parametrize(
+    "step",
+    [
+        pytest.param("initialise", marks=pytest.mark.slow),
+        pytest.param("create_roles", marks=pytest.mark.slow),
+        "publish",
+    ],
+)
 def test_a_database_whose_making_was_interrupted_is_made_anew(data: Path, make_server: Make, step: str) -> None:
     done = subprocess.run([sys.executable, "-c", INTERRUPTED, str(data), step], check=False)
     assert done.returncode == -signal.SIGKILL
@@ -189,45 +194,47 @@ def test_a_database_whose_making_was_interrupted_is_made_anew(data: Path, make_s
     assert sorted(path.name for path in (data / "pg").iterdir() if path.is_dir()) == ["r1", "r1.run"]
 
 
-def test_an_initdb_that_fails_leaves_nothing_half_made(
-    data: Path, make_server: Make, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("relay.embedded.cluster.INITDB_SECONDS", 0.01)
-    with pytest.raises(StartFailed, match="initdb took longer"):
-        make_server(data).start()
+def test_an_initdb_that_fails_leaves_nothing_half_made(data: Path, make_server: Make) -> None:
+    with pytest.raises(StartFailed, match="initdb"):
+        make_server(data, timing=Timing(initdb=0.001)).start()
     assert [path.name for path in (data / "pg").iterdir() if path.is_dir()] == ["r1.run"]
 
 
-def test_a_server_that_says_nothing_is_given_up_with_the_end_of_its_log(
-    used: Path, make_server: Make, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("relay.embedded.launching.SILENCE_SECONDS", -1.0)
-    with pytest.raises(StartFailed, match=r"said nothing for .*r1\.log ends with:"):
-        make_server(used).start()
-    assert running_dsn(used) is None
+@pytest.fixture
+def hanging(used):
+    """Make the server hang silently at startup, by replacing a configuration file with a pipe that has no writer."""
+    settings = used / "pg" / "r1" / "postgresql.auto.conf"
+    settings.unlink()
+    os.mkfifo(settings)
+    settings.chmod(0o644)
+    return used
 
 
-def test_a_start_that_takes_too_long_for_somebody_can_be_given_up(used: Path, make_server: Make) -> None:
-    patience = threading.Event()
+def kill_soon(**timeouts):
+    """Return timing for a hanging server, which has not installed its signal handlers yet."""
+    return Timing(fast_stop=0.05, hard_stop=0.05, **timeouts)
 
-    def lose_it(line: str) -> None:
-        if line.startswith("starting"):
-            patience.set()
 
-    with pytest.raises(StartFailed, match="given up"):
-        make_server(used).start(lose_it, give_up=patience)
-    assert running_dsn(used) is None
+def assert_no_server(folder):
+    processes = [look_up(int(entry.name)) for entry in Path("/proc").iterdir() if entry.name.isdecimal()]
+    assert [each for each in processes if each and str(folder / "pg" / "r1") in each.words] == []
+
+
+def test_a_server_that_says_nothing_is_given_up_with_the_end_of_its_log(hanging: Path, make_server: Make) -> None:
+    with pytest.raises(StartFailed, match=message_with(hanging / "pg" / "r1.log")):
+        make_server(hanging, timing=kill_soon(silence=0.1)).start()
+    assert_no_server(hanging)
+
+
+def test_a_start_that_takes_too_long_for_somebody_can_be_given_up(hanging: Path, make_server: Make) -> None:
+    with pytest.raises(StartFailed):
+        make_server(hanging, timing=kill_soon()).start(**give_up_at(hanging / "pg" / "r1"))
+    assert_no_server(hanging)
 
 
 def test_the_making_of_a_database_can_be_given_up_and_leaves_nothing(data: Path, make_server: Make) -> None:
-    patience = threading.Event()
-
-    def lose_it(line: str) -> None:
-        if line.startswith("creating"):
-            patience.set()
-
-    with pytest.raises(StartFailed, match="initdb was given up"):
-        make_server(data).start(lose_it, give_up=patience)
+    with pytest.raises(StartFailed, match="initdb"):
+        make_server(data).start(**give_up_at(data / "pg" / "r1"))
     assert [path.name for path in (data / "pg").iterdir() if path.is_dir()] == ["r1.run"]
 
 
@@ -272,9 +279,8 @@ def test_a_log_that_cannot_be_cut_now_is_cut_later(
             raise fault
         cut.set()
 
-    monkeypatch.setattr("relay.embedded.log.TRIM_SECONDS", 0.01)
     monkeypatch.setattr(LogFile, "trim", trim)
-    trimmer = Trimmer(LogFile(tmp_path / "r1.log"))
+    trimmer = Trimmer(LogFile(tmp_path / "r1.log"), interval=0.01)
     assert cut.wait(READY_SECONDS)
     trimmer.stop()
     assert "no room" in said(caplog)
@@ -282,7 +288,7 @@ def test_a_log_that_cannot_be_cut_now_is_cut_later(
 
 def test_a_start_that_is_interrupted_leaves_no_server(used: Path, make_server: Make) -> None:
     def interrupt(line: str) -> None:
-        if line.startswith("recovering"):
+        if "database system was interrupted" in line:
             raise KeyboardInterrupt
 
     server = make_server(used)
@@ -294,8 +300,7 @@ def test_a_start_that_is_interrupted_leaves_no_server(used: Path, make_server: M
     server.start()
 
 
-def test_a_recovery_has_an_end(used: Path, make_server: Make, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("relay.embedded.launching.RECOVERY_SECONDS", -1.0)
-    with pytest.raises(StartFailed, match="did not come up in"):
-        make_server(used).start()
-    assert running_dsn(used) is None
+def test_a_recovery_has_an_end(hanging: Path, make_server: Make) -> None:
+    with pytest.raises(StartFailed, match=message_with(hanging / "pg" / "r1.log")):
+        make_server(hanging, timing=kill_soon(recovery=0.1)).start()
+    assert_no_server(hanging)

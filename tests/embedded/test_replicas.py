@@ -16,9 +16,9 @@ import pytest
 
 from relay.embedded import EmbeddedReplicas, ServerInUse, running_dsn
 from relay.embedded.layout import Layout
-from relay.embedded.postmaster import Postmaster, look_up, pid_path
+from relay.embedded.postmaster import Postmaster, look_up, pid_path, wait_until
 from relay.embedded.programs import environment, find_programs
-from tests.embedded.conftest import READY_SECONDS, data_folder, rows
+from tests.embedded.conftest import READY_SECONDS, data_folder, message_with, rows
 
 STREAMING = """
     SELECT application_name, sync_state FROM pg_stat_replication WHERE state = 'streaming' ORDER BY application_name
@@ -26,9 +26,10 @@ STREAMING = """
 
 
 @pytest.fixture(scope="module")
-def three() -> Iterator[Path]:
+def three(pristine_three) -> Iterator[Path]:
     """The folder of three running servers, for tests that only look at them or write a little."""
     with data_folder() as folder:
+        subprocess.run(["cp", "-a", pristine_three, folder], check=True)
         servers = EmbeddedReplicas(folder, 3, quorum=2)
         servers.start()
         try:
@@ -50,7 +51,8 @@ def pid_of(folder: Path, name: str) -> int:
 
 
 def test_two_servers_follow_the_first_and_either_makes_the_quorum(three: Path) -> None:
-    assert rows(dsn_of(three), STREAMING) == [("r2", "quorum"), ("r3", "quorum")]
+    expected = [("r2", "quorum"), ("r3", "quorum")]
+    assert wait_until(lambda: rows(dsn_of(three), STREAMING) == expected, READY_SECONDS)
 
 
 async def test_a_commit_waits_for_one_of_the_two(three: Path) -> None:
@@ -119,38 +121,36 @@ def content(path: Path) -> bytes:
 
 
 def test_a_second_relay_on_the_folder_is_refused(three: Path) -> None:
-    with pytest.raises(ServerInUse, match=rf"{re.escape(str(three / 'pg'))} is already in the hands of another Relay"):
+    with pytest.raises(ServerInUse, match=message_with(three / "pg", os.getpid())):
         EmbeddedReplicas(three).start()
 
 
-def test_a_start_tells_who_is_what_and_the_stop_leaves_nothing() -> None:
-    with data_folder() as folder:
-        told: list[str] = []
-        servers = EmbeddedReplicas(folder, 3, quorum=2)
-        servers.start(told.append)
-        before = running_dsn(folder)
-        servers.stop()
-        assert told[-1] == "r1 is the primary; its standbys that stream: r2, r3"
-        assert running_dsn(folder) is None
-        assert [Postmaster.running(Layout(folder, name).cluster) for name in ("r1", "r2", "r3")] == [None] * 3
-        servers.start()
-        assert running_dsn(folder) == before
-        servers.stop()
+@pytest.mark.slow
+def test_three_servers_keep_their_address_across_a_restart(folder) -> None:
+    servers = EmbeddedReplicas(folder, 3, quorum=2)
+    servers.start()
+    before = dsn_of(folder)
+    servers.stop()
+    servers.start()
+    assert running_dsn(folder) == before
+    servers.stop()
 
 
-def test_servers_that_somebody_has_frozen_are_stopped_in_order_all_the_same() -> None:
-    with data_folder() as folder:
-        servers = EmbeddedReplicas(folder, 3, quorum=2)
-        servers.start()
-        try:
-            for name in ("r2", "r3"):
-                for pid in (pid_of(folder, name), *children_of(pid_of(folder, name))):
-                    os.kill(pid, signal.SIGSTOP)
-        finally:
-            servers.stop()
-        for name in ("r1", "r2", "r3"):
-            assert "immediate shutdown" not in Layout(folder, name).log.read_text(encoding="utf-8")
-            assert not pid_path(Layout(folder, name).cluster).exists()
+def test_servers_that_somebody_has_frozen_are_stopped_in_order_all_the_same(folder) -> None:
+    told = []
+    servers = EmbeddedReplicas(folder, 3, quorum=2)
+    servers.start(told.append)
+    try:
+        assert re.findall(r"\br\d\b", told[-1]) == ["r1", "r2", "r3"], "the last line names the primary and standbys"
+        for name in ("r2", "r3"):
+            for pid in (pid_of(folder, name), *children_of(pid_of(folder, name))):
+                os.kill(pid, signal.SIGSTOP)
+    finally:
+        servers.stop()
+    assert running_dsn(folder) is None
+    for name in ("r1", "r2", "r3"):
+        assert "immediate shutdown" not in Layout(folder, name).log.read_text(encoding="utf-8")
+        assert not pid_path(Layout(folder, name).cluster).exists()
 
 
 def children_of(pid: int) -> list[int]:

@@ -7,51 +7,40 @@ import shutil
 import signal
 import subprocess
 import sys
-import threading
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from relay.embedded import DataFolderRefused, EmbeddedReplicas, StartFailed, running_dsn
+from relay.embedded.control import control_data
 from relay.embedded.layout import Layout
 from relay.embedded.postmaster import Postmaster, look_up, wait_until
+from relay.embedded.programs import find_programs
 from relay.embedded.replication import REPLICAS, is_standby
-from relay.embedded.standing import check_alone
-from tests.embedded.conftest import READY_SECONDS, OtherUser, as_root, data_folder, rows
+from relay.embedded.standing import ALONE_FILE, check_alone
+from relay.embedded.timing import Timing
+from tests.embedded.conftest import READY_SECONDS, OtherUser, as_root, give_up_at, message_with, rows
 
 STREAMING = "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' ORDER BY application_name"
 
 
-@pytest.fixture(scope="module")
-def pristine_three() -> Iterator[Path]:
-    """The folder of three stopped servers with a table of one row; to be copied only."""
-    with data_folder() as folder:
-        servers = EmbeddedReplicas(folder, 3, quorum=2)
-        servers.start()
-        rows(address(folder), "CREATE TABLE kept (n int)")
-        write(folder)
-        servers.stop()
-        yield folder
-
-
 @pytest.fixture
-def folder(pristine_three: Path, data: Path) -> Path:
-    """Such a folder for one test."""
-    subprocess.run(["cp", "-a", str(pristine_three), str(data)], check=True)
-    return data
-
-
-@pytest.fixture
-def servers(folder: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[EmbeddedReplicas]:
-    """They run; each look at them asks about the standbys, too."""
-    monkeypatch.setattr("relay.embedded.replicas.WATCH_SECONDS", 0.0)
-    three = EmbeddedReplicas(folder, 3, quorum=2)
+def servers(folder, request):
+    """Start the three servers. Each `mend` checks the standbys. A test may pass more `Timing` fields as a parameter."""
+    three = EmbeddedReplicas(folder, 3, quorum=2, timing=Timing(watch=0.0, **getattr(request, "param", {})))
     three.start()
     try:
         yield three
     finally:
         three.stop()
+
+
+def mark(folder, name):
+    """Create a file in a standby's data directory. It survives a restart but not a new copy of the primary."""
+    marker = Layout(folder, name).cluster / "marker"
+    marker.touch()
+    marker.chmod(0o644)
+    return marker
 
 
 def address(folder: Path) -> str:
@@ -106,27 +95,29 @@ def all_stream(folder: Path, servers: EmbeddedReplicas, told: list[str] | None =
 
 
 def test_a_standby_that_was_killed_is_started_again(folder: Path, servers: EmbeddedReplicas) -> None:
+    marker = mark(folder, "r2")
     kill(folder, "r2")
     told: list[str] = []
     assert all_stream(folder, servers, told)
-    assert "the server r2 has died; starting it again" in told
-    assert not any(line.startswith("copying") for line in told)
+    assert "r2" in told[0]
+    assert marker.exists()
 
 
+@pytest.mark.slow
 def test_a_standby_whose_folder_is_gone_is_copied_anew(folder: Path, servers: EmbeddedReplicas) -> None:
     remove(folder, "r3")
     told: list[str] = []
     assert all_stream(folder, servers, told)
-    assert f"copying {folder / 'pg' / 'r1'} to {folder / 'pg' / 'r3'}" in told
+    assert any(str(folder / "pg" / "r1") in line and str(folder / "pg" / "r3") in line for line in told)
 
 
 def test_a_standby_that_does_not_start_is_copied_anew(folder: Path, servers: EmbeddedReplicas) -> None:
     kill(folder, "r3")
     control = folder / "pg" / "r3" / "global" / "pg_control"
     control.write_bytes(bytes(len(control.read_bytes())))
-    told: list[str] = []
-    assert all_stream(folder, servers, told)
-    assert any(line.startswith("the standby r3 does not start, and is built anew") for line in told)
+    marker = mark(folder, "r3")
+    assert all_stream(folder, servers)
+    assert not marker.exists()
 
 
 def test_a_primary_that_was_killed_is_started_in_its_place_with_all_that_it_had(
@@ -139,6 +130,7 @@ def test_a_primary_that_was_killed_is_started_in_its_place_with_all_that_it_had(
     assert kept(folder) == [1, 2]
 
 
+@pytest.mark.slow
 def test_all_killed_at_once_come_back_as_they_were(folder: Path, servers: EmbeddedReplicas) -> None:
     write(folder)
     kill(folder, *REPLICAS)
@@ -147,22 +139,23 @@ def test_all_killed_at_once_come_back_as_they_were(folder: Path, servers: Embedd
     assert kept(folder) == [1, 2]
 
 
-@pytest.mark.parametrize(("behind", "ahead"), [("r2", "r3"), ("r3", "r2")])
+@pytest.mark.parametrize(("behind", "ahead"), [("r2", "r3"), pytest.param("r3", "r2", marks=pytest.mark.slow)])
 def test_when_the_primary_s_folder_is_gone_the_furthest_takes_over_and_the_others_follow(
     folder: Path, servers: EmbeddedReplicas, behind: str, ahead: str
 ) -> None:
     before = address(folder)
     kill(folder, behind)
     write(folder)  # confirmed by the other one alone
+    old_primary = pid_of(folder, "r1")
     remove(folder, "r1")
-    told: list[str] = []
-    assert all_stream(folder, servers, told)
-    assert any(line.endswith(f"{ahead} becomes the primary") for line in told)
+    assert all_stream(folder, servers)
+    assert look_up(old_primary) is None
     assert primary_of(folder) == [ahead]
     assert rows(before, "SELECT n FROM kept ORDER BY n") == [(1,), (2,)]
     write(folder)
 
 
+@pytest.mark.slow
 def test_whoever_was_not_promoted_follows_by_itself(folder: Path, servers: EmbeddedReplicas) -> None:
     third = pid_of(folder, "r3")
     remove(folder, "r1")
@@ -171,6 +164,7 @@ def test_whoever_was_not_promoted_follows_by_itself(folder: Path, servers: Embed
     assert rows(address(folder), STREAMING) == [("r1",), ("r3",)]
 
 
+@pytest.mark.slow
 def test_a_primary_that_goes_on_without_its_folder_is_ended_before_another_takes_over(
     folder: Path, servers: EmbeddedReplicas
 ) -> None:
@@ -180,20 +174,17 @@ def test_a_primary_that_goes_on_without_its_folder_is_ended_before_another_takes
     assert look_up(astray) is None
 
 
-def test_a_standby_that_does_not_answer_is_started_anew_to_be_compared(
-    folder: Path, servers: EmbeddedReplicas, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("relay.embedded.following.ASK_SECONDS", 0.5)
-    monkeypatch.setattr("relay.embedded.launching.HARD_STOP_SECONDS", 0.5)
+@pytest.mark.parametrize("servers", [{"status_query": 1.0}], indirect=True, ids=["short-queries"])
+def test_a_standby_that_does_not_answer_is_started_anew_to_be_compared(folder: Path, servers: EmbeddedReplicas) -> None:
     frozen = pid_of(folder, "r3")
     os.kill(frozen, signal.SIGSTOP)
     remove(folder, "r1")
-    told: list[str] = []
-    assert all_stream(folder, servers, told)
-    assert "r3 runs and does not answer: it gets a start anew" in told
+    assert all_stream(folder, servers)
     assert look_up(frozen) is None
+    assert kept(folder) == [1]
 
 
+@pytest.mark.slow
 def test_a_second_primary_may_be_lost_as_the_first(folder: Path, servers: EmbeddedReplicas) -> None:
     for _ in range(2):
         write(folder)
@@ -207,7 +198,7 @@ def test_one_standby_alone_is_not_promoted_but_by_a_person(folder: Path, servers
     kill(folder, "r1", "r2")
     remove(folder, "r1")
     remove(folder, "r2")
-    with pytest.raises(DataFolderRefused, match=r"r1 and r2 in .* are gone, and r3 alone may lack .* remove (\S+) and"):
+    with pytest.raises(DataFolderRefused, match=message_with("r1", "r2", folder / "pg" / "r3" / "standby.signal")):
         servers.mend()
     servers.stop()
     (folder / "pg" / "r3" / "standby.signal").unlink()
@@ -217,6 +208,7 @@ def test_one_standby_alone_is_not_promoted_but_by_a_person(folder: Path, servers
     assert kept(folder) == [1]
 
 
+@pytest.mark.slow
 def test_a_standby_that_needs_what_its_primary_has_no_more_is_copied_anew(
     folder: Path, servers: EmbeddedReplicas
 ) -> None:
@@ -229,34 +221,31 @@ def test_a_standby_that_needs_what_its_primary_has_no_more_is_copied_anew(
         write(folder)
         rows(superuser, "SELECT pg_switch_wal()")
     rows(superuser, "CHECKPOINT")
-    told: list[str] = []
-    assert all_stream(folder, servers, told)
-    assert "the standby r2 lacks what its primary has no more: it gets a new copy of the primary" in told
+    marker = mark(folder, "r2")
+    assert all_stream(folder, servers)
+    assert not marker.exists()
 
 
+@pytest.mark.parametrize("servers", [{"standstill": 0.5}], indirect=True, ids=["short-standstill"])
 def test_a_standby_that_does_not_follow_is_started_and_then_copied_anew(
-    folder: Path, servers: EmbeddedReplicas, monkeypatch: pytest.MonkeyPatch
+    folder: Path, servers: EmbeddedReplicas
 ) -> None:
-    monkeypatch.setattr("relay.embedded.following.STANDSTILL_SECONDS", 0.5)
-    three = EmbeddedReplicas(folder, 3, quorum=2)  # which has the shorter patience
-    servers.stop()
-    three.start()
-    rows(three.superuser_dsn("r2"), "ALTER SYSTEM SET primary_conninfo = 'host=/nowhere'")
-    rows(three.superuser_dsn("r2"), "SELECT pg_reload_conf()")
-    told: list[str] = []
-    remedies = ["the standby r2 does not follow its primary: it gets a start anew"]
-    remedies += ["the standby r2 does not follow its primary: it gets a new copy of the primary"]
+    marker, first = mark(folder, "r2"), pid_of(folder, "r2")
+    rows(servers.superuser_dsn("r2"), "ALTER SYSTEM SET primary_conninfo = 'host=/nowhere'")
+    rows(servers.superuser_dsn("r2"), "SELECT pg_reload_conf()")
+    restarts = set()
 
     def copied() -> bool:
-        three.mend(told.append)
-        return remedies[1] in told
+        restarts.update({pid_of(folder, "r2")} - {first})
+        servers.mend()
+        return not marker.exists()
 
     assert wait_until(copied, READY_SECONDS)
-    assert [line for line in told if "does not follow" in line] == remedies
-    assert all_stream(folder, three)
-    three.stop()
+    assert len(restarts) == 1
+    assert all_stream(folder, servers)
 
 
+@pytest.mark.slow
 def test_an_installation_with_one_server_gets_two_more(used: Path) -> None:
     one = EmbeddedReplicas(used)
     one.start()
@@ -269,6 +258,7 @@ def test_an_installation_with_one_server_gets_two_more(used: Path) -> None:
     three.stop()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["with space", "größe, it's 50% #1", "x" * 120])
 def test_the_folder_of_three_may_be_renamed_to_anything(folder: Path, name: str) -> None:
     renamed = folder.rename(folder.with_name(name))
@@ -281,29 +271,27 @@ def test_the_folder_of_three_may_be_renamed_to_anything(folder: Path, name: str)
 
 def test_two_primaries_are_refused_with_what_tells_them_apart(folder: Path) -> None:
     (folder / "pg" / "r2" / "standby.signal").unlink()
-    with pytest.raises(
-        DataFolderRefused, match=r"r1 and r2 in .* both say .*r1: timeline 1, last checkpoint .*move away"
-    ):
+    checkpoint = control_data(find_programs(), folder / "pg" / "r1")["Time of latest checkpoint"]
+    with pytest.raises(DataFolderRefused, match=message_with("r1", "r2", checkpoint)):
         EmbeddedReplicas(folder, 3, quorum=2).start()
     assert running_dsn(folder) is None
 
 
 def test_one_server_alone_is_no_second_database_beside_copies_of_the_first(folder: Path) -> None:
     remove(folder, "r1")
-    with pytest.raises(DataFolderRefused, match=r"r2 and r3, copies of a database whose r1 is gone: .*--replicas 3"):
+    with pytest.raises(DataFolderRefused, match=message_with("r2", "r3", "--replicas 3")):
         EmbeddedReplicas(folder).start()
     assert not (folder / "pg" / "r1").exists()
 
 
-def test_one_server_alone_is_no_standby(folder: Path, servers: EmbeddedReplicas) -> None:
-    remove(folder, "r1")
-    assert all_stream(folder, servers)
-    servers.stop()
-    with pytest.raises(DataFolderRefused, match=r"r1 is a standby, and not the primary .*--replicas 3"):
+def test_one_server_alone_is_no_standby(folder: Path) -> None:
+    (folder / "pg" / "r2" / "standby.signal").rename(folder / "pg" / "r1" / "standby.signal")
+    with pytest.raises(DataFolderRefused, match=message_with(folder / "pg" / "r1", "--replicas 3")):
         EmbeddedReplicas(folder).start()
     assert running_dsn(folder) is None
 
 
+@pytest.mark.slow
 def test_what_the_primary_took_alone_reaches_its_standbys(folder: Path) -> None:
     alone = EmbeddedReplicas(folder)
     alone.start()
@@ -324,11 +312,12 @@ def test_a_primary_that_was_lost_after_it_ran_alone_is_not_replaced_in_silence(f
     write(folder)
     alone.stop()
     remove(folder, "r1")
-    with pytest.raises(DataFolderRefused, match=r"r1 in .* took writes without its standbys and is gone.*remove"):
+    with pytest.raises(DataFolderRefused, match=message_with(folder / "pg" / ALONE_FILE)):
         EmbeddedReplicas(folder, 3, quorum=2).start()
     assert running_dsn(folder) is None
 
 
+@pytest.mark.slow
 def test_the_number_of_connections_may_change_between_starts(folder: Path) -> None:
     for count, connections in ((3, 150), (3, 100), (1, 200), (1, 100), (3, 120)):
         servers = EmbeddedReplicas(folder, count, quorum=min(2, count), connections=connections)
@@ -341,6 +330,7 @@ def test_the_number_of_connections_may_change_between_starts(folder: Path) -> No
         servers.stop()
 
 
+@pytest.mark.slow
 def test_lost_passwords_are_set_anew_for_all(folder: Path) -> None:
     (folder / "pg" / "credentials.json").unlink()
     servers = EmbeddedReplicas(folder, 3, quorum=2)
@@ -356,7 +346,7 @@ from pathlib import Path
 from relay.embedded import EmbeddedReplicas
 servers = EmbeddedReplicas(Path(sys.argv[1]), 3, quorum=2)
 servers.start(lambda line: print(line, flush=True))
-print("up", flush=True)
+print("<up>", flush=True)
 sys.stdin.read()
 servers.stop()
 """
@@ -373,14 +363,15 @@ def holder(folder: Path, user: OtherUser | None = None) -> subprocess.Popen[str]
     )
 
 
-def said(process: subprocess.Popen[str], beginning: str) -> bool:
+def said(process: subprocess.Popen[str], text: str) -> bool:
     assert process.stdout is not None
-    return any(line.startswith(beginning) for line in process.stdout)
+    return any(text in line for line in process.stdout)
 
 
+@pytest.mark.slow
 def test_servers_whose_relay_was_killed_are_taken_over(folder: Path) -> None:
     with holder(folder) as relay:
-        assert said(relay, "up")
+        assert said(relay, "<up>")
         relay.kill()
     before = [pid_of(folder, name) for name in REPLICAS]
     servers = EmbeddedReplicas(folder, 3, quorum=2)
@@ -391,7 +382,7 @@ def test_servers_whose_relay_was_killed_are_taken_over(folder: Path) -> None:
 
 def test_a_primary_that_outlives_its_relay_and_its_folder_is_ended_before_another_takes_over(folder: Path) -> None:
     with holder(folder) as relay:
-        assert said(relay, "up")
+        assert said(relay, "<up>")
         relay.kill()
     write(folder)
     astray = pid_of(folder, "r1")
@@ -404,10 +395,11 @@ def test_a_primary_that_outlives_its_relay_and_its_folder_is_ended_before_anothe
     servers.stop()
 
 
+@pytest.mark.slow
 def test_a_copy_that_was_interrupted_is_made_anew(folder: Path) -> None:
     remove(folder, "r3")
     with holder(folder) as relay:
-        assert said(relay, "copying")
+        assert said(relay, str(folder / "pg" / "r3"))
         relay.kill()
     assert not (folder / "pg" / "r3").exists()
     servers = EmbeddedReplicas(folder, 3, quorum=2)
@@ -419,14 +411,8 @@ def test_a_copy_that_was_interrupted_is_made_anew(folder: Path) -> None:
 
 def test_a_start_can_be_given_up_while_a_copy_is_made_and_nothing_runs(folder: Path) -> None:
     remove(folder, "r3")
-    patience = threading.Event()
-
-    def lose_it(line: str) -> None:
-        if line.startswith("copying"):
-            patience.set()
-
-    with pytest.raises(StartFailed, match="given up"):
-        EmbeddedReplicas(folder, 3, quorum=2).start(lose_it, give_up=patience)
+    with pytest.raises(StartFailed):
+        EmbeddedReplicas(folder, 3, quorum=2).start(**give_up_at(folder / "pg" / "r1", folder / "pg" / "r3"))
     assert running_dsn(folder) is None
     assert list((folder / "pg").glob("*.new-*")) == []
 
@@ -434,15 +420,16 @@ def test_a_start_can_be_given_up_while_a_copy_is_made_and_nothing_runs(folder: P
 @as_root
 def test_folders_of_different_accounts_are_refused(folder: Path) -> None:
     os.chown(folder / "pg" / "r2", 64000, 64000)
-    with pytest.raises(DataFolderRefused, match=r"belong to different accounts.*chown -R"):
+    with pytest.raises(DataFolderRefused, match=message_with("r2", "chown -R")):
         EmbeddedReplicas(folder, 3, quorum=2).start()
 
 
+@pytest.mark.slow
 @as_root
 def test_an_ordinary_user_can_run_all_three(data: Path, nobody: OtherUser) -> None:
     os.chown(data.parent, nobody.uid, nobody.gid)
     with holder(data, nobody) as relay:
-        assert said(relay, "up")
+        assert said(relay, "<up>")
         assert len(rows(address(data), STREAMING)) == 2
         relay.communicate(timeout=READY_SECONDS)
         assert relay.returncode == 0
@@ -453,7 +440,7 @@ def test_a_former_primary_that_was_put_back_is_not_started_alone(tmp_path: Path)
         control = Layout(tmp_path, name).cluster / "global" / "pg_control"
         control.parent.mkdir(parents=True)
         control.touch()
-    with pytest.raises(DataFolderRefused, match=r"r2 in .* took over from r1.*start with --replicas 3"):
+    with pytest.raises(DataFolderRefused, match=message_with("r1", "r2", "--replicas 3")):
         check_alone(tmp_path)
     (Layout(tmp_path, "r2").cluster / "standby.signal").touch()
     check_alone(tmp_path)

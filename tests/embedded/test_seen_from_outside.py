@@ -111,12 +111,11 @@ def test_the_log_is_compressed_only_where_that_is_cheap(built_with: str, compres
     assert f"\nwal_compression = '{compression}'\n" in text
 
 
-def test_a_container_s_bound_counts_as_the_memory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_container_s_bound_counts_as_the_memory(tmp_path: Path) -> None:
     (tmp_path / "bounded").write_text("1048576\n")
     (tmp_path / "unbounded").write_text("max\n")
     names = ("bounded", "unbounded", "missing")
-    monkeypatch.setattr("relay.embedded.configuration._MEMORY_BOUNDS", tuple(str(tmp_path / name) for name in names))
-    assert usable_memory() == 1048576
+    assert usable_memory(tuple(str(tmp_path / name) for name in names)) == 1048576
 
 
 def test_every_setting_has_its_reason_in_the_file() -> None:
@@ -168,10 +167,9 @@ def test_a_log_that_cannot_be_copied_is_cut_all_the_same(tmp_path: Path) -> None
     assert not older.is_symlink()
 
 
-def test_a_log_is_cut_while_the_server_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(log, "TRIM_SECONDS", 0.01)
+def test_a_log_is_cut_while_the_server_runs(tmp_path: Path) -> None:
     file = grown(tmp_path)
-    trimmer = Trimmer(file)
+    trimmer = Trimmer(file, interval=0.01)
     assert wait_until(lambda: file.size() == 0, 30.0)
     trimmer.stop()
 

@@ -13,6 +13,7 @@ from tests.embedded.conftest import holder, rows
 from tests.support.postgres import remove, remove_if_left, throwaway_server
 
 
+@pytest.mark.slow
 def test_a_throwaway_server_makes_databases_and_is_gone_afterwards() -> None:
     with throwaway_server() as server:
         rows(server.superuser_dsn, "CREATE DATABASE one")

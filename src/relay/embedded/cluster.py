@@ -19,14 +19,6 @@ from relay.embedded.faults import DataFolderRefused
 from relay.embedded.files import append, read_or_none, settle
 from relay.embedded.layout import Layout
 
-INITDB_SECONDS = 600.0
-"""How long the making of a data folder may take; a second is usual, and it waits for the disk."""
-
-RECOVERY_SECONDS = 6 * 3600.0
-"""How long a server may take to come up after a crash; minutes are usual, bounded by the log since its last
-checkpoint.
-"""
-
 
 def exists(cluster: Path, major: str) -> bool:
     """Whether a data folder of PostgreSQL `major` is there; False if there is nothing or an empty folder.
@@ -67,7 +59,7 @@ def scratch_folder(layout: Layout, account: Account) -> Path:
     return folder
 
 
-def initialise(folder: Path, runner: Runner) -> None:
+def initialise(folder: Path, runner: Runner, seconds: float) -> None:
     """Run ``initdb`` in an empty folder. Raises `StartFailed` and `OSError`.
 
     The builtin provider sorts by code point and knows the case of all letters, with no locale of the machine
@@ -84,17 +76,17 @@ def initialise(folder: Path, runner: Runner) -> None:
         "--locale=C",
         "--data-checksums",
         "--no-instructions",
-        seconds=INITDB_SECONDS,
+        seconds=seconds,
     )
     append(folder / "postgresql.conf", INCLUDE)
 
 
-def create_roles(folder: Path, runner: Runner, credentials: Credentials) -> None:
+def create_roles(folder: Path, runner: Runner, credentials: Credentials, seconds: float) -> None:
     """Create the owner's role and its database in a new data folder. Raises `StartFailed`."""
     _in_single_user_mode(
         folder,
         runner,
-        INITDB_SECONDS,
+        seconds,
         f"CREATE ROLE {OWNER} LOGIN NOSUPERUSER",
         f"GRANT pg_monitor TO {OWNER}",
         f"CREATE DATABASE {OWNER} OWNER {OWNER}",
@@ -102,9 +94,9 @@ def create_roles(folder: Path, runner: Runner, credentials: Credentials) -> None
     )
 
 
-def set_passwords(cluster: Path, runner: Runner, credentials: Credentials) -> None:
+def set_passwords(cluster: Path, runner: Runner, credentials: Credentials, seconds: float) -> None:
     """Give the roles of a data folder, whose server is stopped, new passwords. Raises `StartFailed`."""
-    _in_single_user_mode(cluster, runner, RECOVERY_SECONDS, *_passwords(credentials))
+    _in_single_user_mode(cluster, runner, seconds, *_passwords(credentials))
 
 
 def _passwords(credentials: Credentials) -> tuple[str, ...]:

@@ -67,10 +67,10 @@ class Setting:
         return f"# {self.why}\n{self.name} = '{quoted}'"
 
 
-def usable_memory() -> int:
+def usable_memory(limit_files: tuple[str, ...] = _MEMORY_BOUNDS) -> int:
     """The bytes of memory that this machine, or the container around us, has."""
     bounds = [os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")]
-    for name in _MEMORY_BOUNDS:
+    for name in limit_files:
         path = Path(name)
         text = path.read_text(encoding="ascii").strip() if path.is_file() else "max"
         if text.isdecimal():

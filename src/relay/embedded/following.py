@@ -12,13 +12,8 @@ from enum import Enum
 
 from relay.embedded.query import Line
 
-STANDSTILL_SECONDS = 20.0
-"""How long a standby may stand still without its primary before something is done about it."""
-
 LONGEST_STANDSTILL_SECONDS = 600.0
-"""And how long where that did not help, each time twice as long as before."""
-
-ASK_SECONDS = 5.0
+"""Upper limit of the standstill timeout, which doubles after each rebuild that did not help."""
 
 _FOLLOWERS = """
     SELECT name, coalesce(max(slot.wal_status), ''), coalesce(max(sender.state), '')
@@ -51,15 +46,15 @@ def make_slots(line: Line, names: tuple[str, ...]) -> None:
     line.ask(_MAKE_SLOTS.format(names=",".join(names)))
 
 
-def followers(line: Line, names: tuple[str, ...]) -> Mapping[str, Follower]:
+def followers(line: Line, names: tuple[str, ...], seconds: float) -> Mapping[str, Follower]:
     """Ask the primary. Raises `NoAnswer`."""
-    answers = line.ask(_FOLLOWERS.format(names=",".join(names)), seconds=ASK_SECONDS)
+    answers = line.ask(_FOLLOWERS.format(names=",".join(names)), seconds=seconds)
     return {name: Follower(state == "streaming", state != "", slot == "lost") for name, slot, state in answers}
 
 
-def position(line: Line) -> str:
+def position(line: Line, seconds: float) -> str:
     """Up to where a standby has read its log. Raises `NoAnswer`."""
-    return line.ask("SELECT coalesce(pg_last_wal_replay_lsn()::text, '')", seconds=ASK_SECONDS)[0][0]
+    return line.ask("SELECT coalesce(pg_last_wal_replay_lsn()::text, '')", seconds=seconds)[0][0]
 
 
 class Remedy(Enum):
@@ -73,8 +68,9 @@ class Remedy(Enum):
 class Patience:
     """With one standby."""
 
-    def __init__(self) -> None:
-        self._limit = STANDSTILL_SECONDS
+    def __init__(self, standstill: float) -> None:
+        self._standstill = standstill
+        self._limit = standstill
         self._restarted = False
         self._place: str | None = None
         self._since: float | None = None
@@ -82,7 +78,7 @@ class Patience:
     def judge(self, now: float, follower: Follower, place: str | None) -> Remedy:
         """`place` is up to where it has read, None if it did not say; `now` is in seconds of a clock without jumps."""
         if follower.connected:
-            self._limit, self._restarted, self._since = STANDSTILL_SECONDS, False, None
+            self._limit, self._restarted, self._since = self._standstill, False, None
             return Remedy.NONE
         if follower.lost:
             return Remedy.REBUILD

@@ -16,7 +16,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from relay.embedded.account import Runner
-from relay.embedded.cluster import RECOVERY_SECONDS
 from relay.embedded.credentials import Credentials
 from relay.embedded.faults import StartFailed, StopFailed
 from relay.embedded.layout import Layout
@@ -25,19 +24,7 @@ from relay.embedded.postmaster import POLL_SECONDS, Postmaster, end_orphans, orp
 from relay.embedded.programs import Programs
 from relay.embedded.query import NoAnswer, owners_line
 from relay.embedded.sockets import remove_stale_sockets
-
-SILENCE_SECONDS = 15 * 60.0
-"""How long a starting server may say nothing at all; while it recovers it speaks every two seconds."""
-
-FAST_STOP_SECONDS = 60.0
-"""How long a server may take to write out what it holds; after that it is stopped as by a crash, which loses nothing.
-"""
-
-HARD_STOP_SECONDS = 15.0
-"""How long it may take after that, and again after being killed."""
-
-ORPHAN_SECONDS = 5.0
-"""How long the children of a killed server may go on by themselves, and again after each signal."""
+from relay.embedded.timing import Timing
 
 _SCARCE_BYTES = 64 * 1024 * 1024
 _STILL_ATTACHED = "pre-existing shared memory block"
@@ -56,7 +43,7 @@ class Waiting:
             raise StartFailed("the start was given up before PostgreSQL was ready")
 
 
-def clear_remains(layout: Layout, sockets: Path, cluster_name: str, waiting: Waiting) -> None:
+def clear_remains(layout: Layout, sockets: Path, cluster_name: str, waiting: Waiting, timing: Timing) -> None:
     """Remove what a killed server left: its children, its process number, its socket. There must be no live server.
 
     PostgreSQL would refuse to start if the number meanwhile belongs to another process. Should the server live after
@@ -65,29 +52,29 @@ def clear_remains(layout: Layout, sockets: Path, cluster_name: str, waiting: Wai
     """
     if left := orphans(cluster_name):
         waiting.report(f"waiting for {len(left)} processes of a server that was killed")
-        if not end_orphans(cluster_name, ORPHAN_SECONDS):
+        if not end_orphans(cluster_name, timing.orphans):
             raise StartFailed(f"processes of a killed server do not end: {', '.join(map(str, orphans(cluster_name)))}")
     pid_path(layout.cluster).unlink(missing_ok=True)
     remove_stale_sockets(sockets)
 
 
-def launch(layout: Layout, runner: Runner, clear: Callable[[], None], waiting: Waiting) -> Postmaster:
+def launch(layout: Layout, runner: Runner, clear: Callable[[], None], waiting: Waiting, timing: Timing) -> Postmaster:
     """Start the server and wait until it takes queries. `clear` is called before each try.
 
     Raises `StartFailed`; then, and if the wait is interrupted, it is ended again.
     """
-    deadline = time.monotonic() + ORPHAN_SECONDS
+    deadline = time.monotonic() + timing.orphans
     while True:
         clear()
         try:
-            return _launch_once(layout, runner, waiting)
+            return _launch_once(layout, runner, waiting, timing)
         except StartFailed as fault:
             if _STILL_ATTACHED not in str(fault) or time.monotonic() >= deadline:
                 raise
         time.sleep(POLL_SECONDS * 10)  # the system is still taking the killed server apart
 
 
-def _launch_once(layout: Layout, runner: Runner, waiting: Waiting) -> Postmaster:
+def _launch_once(layout: Layout, runner: Runner, waiting: Waiting, timing: Timing) -> Postmaster:
     log = LogFile(layout.log)
     with log.open() as output:
         since = log.size()
@@ -97,18 +84,18 @@ def _launch_once(layout: Layout, runner: Runner, waiting: Waiting) -> Postmaster
             raise StartFailed(f"PostgreSQL could not be started as {runner.account.name}: {fault}") from fault
     postmaster = Postmaster(child.pid, layout.cluster, child)
     try:
-        await_ready(postmaster, log, since, waiting)
+        await_ready(postmaster, log, since, waiting, timing)
     except BaseException:
-        end(postmaster)
+        end(postmaster, timing)
         raise
     return postmaster
 
 
-def await_ready(postmaster: Postmaster, log: LogFile, since: int, waiting: Waiting) -> None:
+def await_ready(postmaster: Postmaster, log: LogFile, since: int, waiting: Waiting, timing: Timing) -> None:
     """Wait until the server takes queries, however long it has to recover, and report its progress.
 
     `since` is the length of the log when it started. Raises `StartFailed` with the end of the log if the server ends,
-    says nothing for `SILENCE_SECONDS`, takes longer than `RECOVERY_SECONDS`, or is given up.
+    says nothing for `timing.silence`, takes longer than `timing.recovery`, or is given up.
     """
     follower = Follower(log, since)
     began = heard = time.monotonic()
@@ -125,10 +112,10 @@ def await_ready(postmaster: Postmaster, log: LogFile, since: int, waiting: Waiti
             raise StartFailed(_with_tail("PostgreSQL ended while it started", log, since))
         waiting.check()
         now = time.monotonic()
-        if now - heard > SILENCE_SECONDS:
-            raise StartFailed(_with_tail(f"PostgreSQL said nothing for {SILENCE_SECONDS:.0f} s", log, since))
-        if now - began > RECOVERY_SECONDS:
-            raise StartFailed(_with_tail(f"PostgreSQL did not come up in {RECOVERY_SECONDS:.0f} s", log, since))
+        if now - heard > timing.silence:
+            raise StartFailed(_with_tail(f"PostgreSQL said nothing for {timing.silence:.0f} s", log, since))
+        if now - began > timing.recovery:
+            raise StartFailed(_with_tail(f"PostgreSQL did not come up in {timing.recovery:.0f} s", log, since))
         time.sleep(POLL_SECONDS)
 
 
@@ -159,27 +146,27 @@ def prove(programs: Programs, sockets: Path, credentials: Credentials, kept_in: 
         time.sleep(POLL_SECONDS * 10)
 
 
-def end_strays(layout: Layout, report: Callable[[str], None]) -> None:
+def end_strays(layout: Layout, report: Callable[[str], None], timing: Timing) -> None:
     """End servers that still run although their data folder is gone: they would go on taking writes, under the same
     address, that no folder will hold. Raises `StopFailed`.
     """
     for pid in strays(layout.cluster):
         report(f"ending process {pid}, a server whose folder {layout.cluster} is gone")
-        abort(Postmaster.without_folder(pid, layout.cluster))
+        abort(Postmaster.without_folder(pid, layout.cluster), timing)
 
 
-def end(postmaster: Postmaster) -> None:
+def end(postmaster: Postmaster, timing: Timing) -> None:
     """Stop a server: in order, else as by a crash, else by force. Raises `StopFailed` and `PermissionError`."""
-    _end(postmaster, ((signal.SIGINT, FAST_STOP_SECONDS), *_hard()))
+    _end(postmaster, ((signal.SIGINT, timing.fast_stop), *_hard(timing)))
 
 
-def abort(postmaster: Postmaster) -> None:
+def abort(postmaster: Postmaster, timing: Timing) -> None:
     """Stop a server as by a crash, else by force; it loses nothing by it. Raises the same."""
-    _end(postmaster, _hard())
+    _end(postmaster, _hard(timing))
 
 
-def _hard() -> tuple[tuple[signal.Signals, float], ...]:
-    return ((signal.SIGQUIT, HARD_STOP_SECONDS), (signal.SIGKILL, HARD_STOP_SECONDS))
+def _hard(timing: Timing) -> tuple[tuple[signal.Signals, float], ...]:
+    return ((signal.SIGQUIT, timing.hard_stop), (signal.SIGKILL, timing.kill))
 
 
 def _end(postmaster: Postmaster, ways: tuple[tuple[signal.Signals, float], ...]) -> None:

@@ -95,15 +95,16 @@ def progress_in(line: str) -> str | None:
 class Trimmer:
     """Keeps a log short in the background, until it is stopped."""
 
-    def __init__(self, log: LogFile) -> None:
+    def __init__(self, log: LogFile, interval: float = TRIM_SECONDS) -> None:
         self._log = log
+        self._interval = interval
         self._stopped = threading.Event()
         # A daemon, so that a program which forgets to stop its server still ends.
         self._thread = threading.Thread(target=self._run, name=f"trim {log.path.name}", daemon=True)
         self._thread.start()
 
     def _run(self) -> None:
-        while not self._stopped.wait(TRIM_SECONDS):
+        while not self._stopped.wait(self._interval):
             try:
                 self._log.trim()
             except OSError as fault:

@@ -29,9 +29,7 @@ from relay.embedded.query import NoAnswer
 from relay.embedded.replication import REPLICAS, Group, is_standby
 from relay.embedded.server import EmbeddedServer, silently
 from relay.embedded.standing import Standing, caught_up, check_alone, check_promotable, is_gone, look_at
-
-WATCH_SECONDS = 5.0
-"""How often the primary is asked about its standbys."""
+from relay.embedded.timing import DEFAULT_TIMING, Timing
 
 STREAM_SECONDS = 15.0
 """How long a start waits for the standbys to stream, before it goes on without them."""
@@ -45,16 +43,25 @@ class EmbeddedReplicas:
     `connections` may be open at once. Nothing happens before `start`. Not for several threads at once.
     """
 
-    def __init__(self, data_dir: Path, count: int = 1, *, quorum: int = 1, connections: int = CONNECTIONS) -> None:
+    def __init__(
+        self,
+        data_dir: Path,
+        count: int = 1,
+        *,
+        quorum: int = 1,
+        connections: int = CONNECTIONS,
+        timing: Timing = DEFAULT_TIMING,
+    ) -> None:
         self._data_dir = data_dir
         self._layout = Layout(data_dir)
         self._names = REPLICAS[:count]
         self._group = Group(self._names, quorum) if count > 1 else None
         self._connections = connections
+        self._timing = timing
         self._programs: Programs | None = None
         self._lock: Lock | None = None
         self._servers: dict[str, EmbeddedServer] = {}
-        self._patience = {name: Patience() for name in self._names}
+        self._patience = {name: Patience(timing.standstill) for name in self._names}
         self._watch_at = 0.0
 
     @property
@@ -131,7 +138,9 @@ class EmbeddedReplicas:
 
     def _server(self, name: str) -> EmbeddedServer:
         if name not in self._servers:
-            self._servers[name] = EmbeddedServer(self._data_dir, name, connections=self._connections, group=self._group)
+            self._servers[name] = EmbeddedServer(
+                self._data_dir, name, connections=self._connections, group=self._group, timing=self._timing
+            )
         return self._servers[name]
 
     def _bring_up(self, standing: Standing, waiting: Waiting) -> bool:
@@ -169,7 +178,7 @@ class EmbeddedReplicas:
 
     def _streaming(self, primary: str, others: tuple[str, ...]) -> list[str]:
         try:
-            seen = followers(self._server(primary).line(), others)
+            seen = followers(self._server(primary).line(), others, self._timing.status_query)
         except NoAnswer:  # it may be busy with what it has to recover
             return []
         return [name for name, follower in seen.items() if follower.streams]
@@ -183,7 +192,7 @@ class EmbeddedReplicas:
         for name in standing.gone:
             waiting.report(f"{name} in {home} is gone, and it was the primary")
             self._server(name).stop(hard=True)
-            end_strays(Layout(self._data_dir, name), waiting.report)
+            end_strays(Layout(self._data_dir, name), waiting.report, self._timing)
         for name in standing.standbys:
             self._make_answer(name, waiting)
         positions = final_positions({name: self._server(name).line() for name in standing.standbys}, waiting)
@@ -236,9 +245,9 @@ class EmbeddedReplicas:
         now = time.monotonic()
         if now < self._watch_at:
             return True
-        self._watch_at = now + WATCH_SECONDS
+        self._watch_at = now + self._timing.watch
         try:
-            seen = followers(primary.line(), others)
+            seen = followers(primary.line(), others, self._timing.status_query)
         except NoAnswer as fault:
             waiting.report(f"the primary does not say who follows it: {_one_line(fault)}")
             return True
@@ -267,7 +276,7 @@ class EmbeddedReplicas:
 
     def _place_of(self, name: str) -> str | None:
         try:
-            return position(self._server(name).line())
+            return position(self._server(name).line(), self._timing.status_query)
         except EmbeddedFault:  # it says nothing, which its patience counts
             return None
 

@@ -19,6 +19,7 @@ from relay.embedded.query import Line
 from relay.embedded.replication import Group
 from relay.embedded.sockets import discard_sockets
 from relay.embedded.starting import Model, Running, Start, Wish
+from relay.embedded.timing import DEFAULT_TIMING, Timing
 
 
 def silently(_: str) -> None:
@@ -40,9 +41,10 @@ class EmbeddedServer:
         connections: int = CONNECTIONS,
         settings: Mapping[str, str] | None = None,
         group: Group | None = None,
+        timing: Timing = DEFAULT_TIMING,
     ) -> None:
         self._layout = Layout(data_dir, replica)
-        self._wish = Wish(self._layout, connections, dict(settings or {}), group)
+        self._wish = Wish(self._layout, connections, dict(settings or {}), group, timing)
         self._running: Running | None = None
 
     @property
@@ -80,7 +82,7 @@ class EmbeddedServer:
 
         A new folder gets a new database, or with `model`, a server that runs, a copy of its as a standby; `anew`
         replaces the folder that is there. A server that was killed recovers first, however long that takes within
-        `cluster.RECOVERY_SECONDS`. A server that still runs, because only Relay was killed, is taken over. Does
+        `timing.recovery`. A server that still runs, because only Relay was killed, is taken over. Does
         nothing if it is started already. Raises `EmbeddedFault`, and then nothing runs that did not run before.
         """
         self.start_for(Waiting(on_progress, give_up.is_set if give_up is not None else bool), model=model, anew=anew)
@@ -105,7 +107,7 @@ class EmbeddedServer:
         with told_in_words(self._layout), contextlib.ExitStack() as last:
             last.callback(running.lock.release)
             running.trimmer.stop()
-            (abort if hard else end)(running.postmaster)
+            (abort if hard else end)(running.postmaster, self._wish.timing)
             discard_sockets(running.sockets)
 
     @property

@@ -36,6 +36,7 @@ from relay.embedded.replication import (
     replication_settings,
 )
 from relay.embedded.sockets import choose_sockets, prepare_sockets
+from relay.embedded.timing import Timing
 
 CATCH_UP_SECONDS = 15.0
 """How long a standby may take to hear of passwords that were set anew."""
@@ -49,6 +50,7 @@ class Wish:
     connections: int
     settings: Mapping[str, str]
     group: Group | None
+    timing: Timing
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,6 +83,7 @@ class Start:
     def __init__(self, wish: Wish, waiting: Waiting, undo: contextlib.ExitStack) -> None:
         self._wish = wish
         self._layout = wish.layout
+        self._timing = wish.timing
         self._waiting = waiting
         self._report = waiting.report
         self._undo = undo
@@ -103,7 +106,7 @@ class Start:
         if there:
             credentials = self._known_credentials(runner, sockets)
         else:
-            end_strays(self._layout, self._report)
+            end_strays(self._layout, self._report, self._timing)
             credentials = self._create(runner, sockets) if model is None else self._copy(model, runner, sockets)
         self._waiting.check()
         postmaster = self._take_over(sockets, credentials) or self._launch(runner, sockets, credentials)
@@ -156,9 +159,9 @@ class Start:
         credentials = read_credentials(self._layout.credentials) or Credentials.new()
         write_credentials(self._layout.credentials, credentials)
         folder = self._half_made(runner)
-        cluster.initialise(folder, runner)
+        cluster.initialise(folder, runner, self._timing.initdb)
         self._write_settings(folder, runner, sockets, credentials)
-        cluster.create_roles(folder, runner, credentials)
+        cluster.create_roles(folder, runner, credentials, self._timing.initdb)
         cluster.publish(folder, self._layout)
         return credentials
 
@@ -192,10 +195,10 @@ class Start:
             )
         self._report(f"{self._layout.credentials} is missing: setting new passwords")
         if (running := Postmaster.running(self._layout.cluster)) is not None:
-            end(running)
+            end(running, self._timing)
         self._clear_remains(sockets)
         credentials = Credentials.new()
-        cluster.set_passwords(self._layout.cluster, runner, credentials)
+        cluster.set_passwords(self._layout.cluster, runner, credentials, self._timing.recovery)
         write_credentials(self._layout.credentials, credentials)
         return credentials
 
@@ -211,21 +214,21 @@ class Start:
         if said is not None and said.status != "stopping" and not changed:
             self._report(f"taking over the running server, process {running.pid}")
             log = LogFile(self._layout.log)
-            await_ready(running, log, log.size(), self._waiting)
+            await_ready(running, log, log.size(), self._waiting, self._timing)
             return running
         self._report(f"stopping the server that was left running, process {running.pid}")
-        end(running)
+        end(running, self._timing)
         return None
 
     def _launch(self, runner: Runner, sockets: Path, credentials: Credentials) -> Postmaster:
         self._write_settings(self._layout.cluster, runner, sockets, credentials)
         self._report(f"starting PostgreSQL {self._programs.version} in {self._layout.cluster}")
-        postmaster = launch(self._layout, runner, lambda: self._clear_remains(sockets), self._waiting)
-        self._undo.callback(end, postmaster)
+        postmaster = launch(self._layout, runner, lambda: self._clear_remains(sockets), self._waiting, self._timing)
+        self._undo.callback(end, postmaster, self._timing)
         return postmaster
 
     def _clear_remains(self, sockets: Path) -> None:
-        clear_remains(self._layout, sockets, self._cluster_name(self._layout.cluster), self._waiting)
+        clear_remains(self._layout, sockets, self._cluster_name(self._layout.cluster), self._waiting, self._timing)
 
     def _cluster_name(self, folder: Path) -> str:
         """A name of this data folder alone: its inode number stays when it is renamed, and no copy of it has the
