@@ -48,6 +48,8 @@ class Pace:
     most: int = 8_192
     short_seconds: float = 0.1
     long_seconds: float = 0.3
+    positions: int = POSITIONS_WINDOW
+    keys: int = KEYS_WINDOW
 
     def took(self, seconds: float) -> None:
         """Learn how long a window took."""
@@ -98,7 +100,7 @@ class Walk:
         account = PartitionAccount(partition)
         start = 1
         while start < below:
-            seen = await _confirmed(partial(self._store.positions, partition, start, below, POSITIONS_WINDOW))
+            seen = await _confirmed(partial(self._store.positions, partition, start, below, self._pace.positions))
             self._account.add(seen.faults)
             missing = [fault.count for fault in seen.faults if fault.kind is FaultKind.MISSING_POSITION]
             account = replace(
@@ -139,7 +141,7 @@ class Walk:
     async def _keys(self) -> None:
         after: KeyPlace | None = KeyPlace()
         while after is not None:
-            seen = await _confirmed(partial(self._store.keys, after, KEYS_WINDOW))
+            seen = await _confirmed(partial(self._store.keys, after, self._pace.keys))
             self._account.add(seen.faults)
             after = seen.after
 

@@ -12,6 +12,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Sequence
+from dataclasses import dataclass
 from functools import partial
 
 from relay.domain import ids
@@ -27,9 +28,9 @@ from relay.domain.telemetry import (
     Listener,
     QuorumFailed,
 )
-from relay.gateway.confirming import MISSING, Confirming
+from relay.gateway.confirming import MISSING, VOID_SECONDS, Confirming
 from relay.gateway.groups import NO_ENDPOINT, Group, Member, take_group, verdicts
-from relay.gateway.pacing import Pace
+from relay.gateway.pacing import LONGEST_SECONDS, Pace
 from relay.gateway.rechecking import Rechecking
 from relay.gateway.routes import Routes
 from relay.gateway.schemas import Checks
@@ -82,10 +83,23 @@ UNSTORABLE = Problem(ErrorCode.UNSTORABLE, "the database cannot hold what is in 
 logger = logging.getLogger(__name__)
 
 
+@dataclass(frozen=True, slots=True)
+class AppendTuning:
+    """The appender's size and time limits. The constants that supply the defaults explain each one."""
+
+    waiting_bytes: int = MOST_WAITING_BYTES
+    redone_seconds: float = REDONE_SECONDS
+    pacing_seconds: float = LONGEST_SECONDS
+    void_seconds: float = VOID_SECONDS
+
+
+DEFAULT_TUNING = AppendTuning()
+
+
 class Appender:
     """The appends of one process."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - seven collaborators and their limits, all passed by keyword
         self,
         *,
         journal: Journal,
@@ -96,6 +110,7 @@ class Appender:
         emit: Listener,
         barrier: Barrier,
         most_waiting: int,
+        tuning: AppendTuning = DEFAULT_TUNING,
     ) -> None:
         self._journal = journal
         self._snapshots = checks.snapshots
@@ -104,11 +119,20 @@ class Appender:
         self._ambient = ambient
         self._emit = emit
         self._barrier = barrier
-        self._confirming = Confirming(journal=journal, barrier=barrier, finish=self._finish, ambient=ambient, emit=emit)
+        self._confirming = Confirming(
+            journal=journal,
+            barrier=barrier,
+            finish=self._finish,
+            ambient=ambient,
+            emit=emit,
+            void_seconds=tuning.void_seconds,
+        )
         self._rechecking = Rechecking(checks=checks, ambient=ambient, rejoin=self._rejoin)
         self._most_waiting = most_waiting
+        self._most_waiting_bytes = tuning.waiting_bytes
+        self._redone_seconds = tuning.redone_seconds
         self._line = Line()
-        self._pace = Pace()
+        self._pace = Pace(tuning.pacing_seconds)
         self._appending: asyncio.Task[None] | None = None
         self._draining = False
         self._abandoned = 0
@@ -167,7 +191,7 @@ class Appender:
         # the first are always taken, however large: what one request may have is checked before
         waiting = len(self._line) + self._confirming.waiting + self._rechecking.waiting
         waiting_bytes = self._line.payload_bytes + self._confirming.payload_bytes
-        if waiting and (waiting + count > self._most_waiting or waiting_bytes + size > MOST_WAITING_BYTES):
+        if waiting and (waiting + count > self._most_waiting or waiting_bytes + size > self._most_waiting_bytes):
             return OVERLOADED
         return None
 
@@ -283,7 +307,7 @@ class Appender:
 
     def _try_again(self, submissions: Sequence[Submission], otherwise: Problem) -> None:
         """Put those back that have not been tried for too long; nothing of theirs was written."""
-        accepted_after = self._ambient.monotonic() - REDONE_SECONDS
+        accepted_after = self._ambient.monotonic() - self._redone_seconds
         self._line.put_back([each for each in submissions if each.accepted_at > accepted_after])
         _settle([each for each in submissions if each.accepted_at <= accepted_after], otherwise)
 

@@ -89,7 +89,17 @@ class Found:
 class Confirming:
     """The groups of one process that wait for the quorum. `finish` is told of what may be answered with yes."""
 
-    def __init__(self, *, journal: Journal, barrier: Barrier, finish: Finish, ambient: Ambient, emit: Listener) -> None:
+    def __init__(
+        self,
+        *,
+        journal: Journal,
+        barrier: Barrier,
+        finish: Finish,
+        ambient: Ambient,
+        emit: Listener,
+        void_seconds: float = VOID_SECONDS,
+    ) -> None:
+        self._void_seconds = void_seconds
         self._journal = journal
         self._barrier = barrier
         self._finish = finish
@@ -183,7 +193,7 @@ class Confirming:
         voiding = asyncio.create_task(self._void(written), name="void")
         self._tasks[voiding] = 0
         voiding.add_done_callback(self._tasks.__delitem__)
-        await asyncio.wait([voiding], timeout=VOID_SECONDS)
+        await asyncio.wait([voiding], timeout=self._void_seconds)
         return voiding.result() if voiding.done() else {}
 
     async def _void(self, written: Mapping[UUID, Appended]) -> Mapping[UUID, Voided]:

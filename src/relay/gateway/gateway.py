@@ -12,7 +12,7 @@ from starlette.types import ASGIApp
 from relay.domain.ambient import Ambient
 from relay.domain.telemetry import Listener
 from relay.gateway import batch, ingest
-from relay.gateway.appender import MOST_WAITING, Appender
+from relay.gateway.appender import DEFAULT_TUNING, MOST_WAITING, Appender, AppendTuning
 from relay.gateway.batch import Batch
 from relay.gateway.ingest import Ingest
 from relay.gateway.routes import Snapshots
@@ -39,6 +39,7 @@ class IngestLimits:
     batch_bytes: int
     waiting: int = MOST_WAITING
     traces: bool = False
+    tuning: AppendTuning = DEFAULT_TUNING
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,6 +115,7 @@ def create_gateway(
         emit=emit,
         barrier=barrier,
         most_waiting=limits.waiting,
+        tuning=limits.tuning,
     )
     single = Ingest(
         appender=appender,

@@ -18,12 +18,13 @@ LONGEST_SECONDS = 0.01
 class Pace:
     """The pace of one process; times are seconds of its monotonic clock."""
 
-    def __init__(self) -> None:
+    def __init__(self, longest_seconds: float = LONGEST_SECONDS) -> None:
+        self._longest_seconds = longest_seconds
         self._not_before = 0.0
 
     def ended(self, began: float, now: float, requests: int) -> None:
         """An append for so many requests that began at that moment has ended."""
-        self._not_before = now + min(now - began, LONGEST_SECONDS) if requests >= CROWD else now
+        self._not_before = now + min(now - began, self._longest_seconds) if requests >= CROWD else now
 
     def rest(self, now: float) -> float:
         """How many seconds the next one has to wait."""

@@ -42,6 +42,9 @@ UNAVAILABLE = Problem(
     ErrorCode.DATABASE_UNAVAILABLE, "the database did not answer, so the event's schema is not known; send it again"
 )
 
+BEYOND_BOUNDS = FieldFault("", "checking the payload takes longer, or more memory, than there is for it")
+UNUSABLE = "the schema is unusable"
+
 
 class Asked(NamedTuple):
     """What is to be checked, and for whom: a request of that `key` that was taken before is let through."""
@@ -139,7 +142,7 @@ class Checks:
         try:
             return await self._judge.look(tenant, ready.text, payload)
         except BeyondBounds:
-            return (FieldFault("", "checking the payload takes longer, or more memory, than there is for it"),)
+            return (BEYOND_BOUNDS,)
 
     async def _pause(self, work: int) -> None:
         """Let others have their turn after so much work, whoever it was for: a batch is many looks."""
@@ -176,7 +179,7 @@ class Checks:
             weighed = [FieldFault("", "it takes too long to compile")]
         if not isinstance(weighed, Weighed):
             # it was taken by another version of Relay, or not by Relay
-            return _Ready(text, 0, None, [FieldFault("", f"the schema is unusable: {weighed[0].detail}")])
+            return _Ready(text, 0, None, [FieldFault("", f"{UNUSABLE}: {weighed[0].detail}")])
         if weighed.weight is None or weighed.weight > MOST_OWN_WEIGHT:
             return _Ready(text, 0, None)
         return _Ready(text, weighed.weight, compile_schema(read_json(text)))

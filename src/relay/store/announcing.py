@@ -111,8 +111,11 @@ class Leadership:
 class Announcing:
     """The right to announce what is due in one database."""
 
-    def __init__(self, database: Database, gates: Gates = DEFAULT_GATES) -> None:
+    def __init__(
+        self, database: Database, gates: Gates = DEFAULT_GATES, *, silent_seconds: float = SILENT_SECONDS
+    ) -> None:
         self._database = database
+        self._silent_seconds = silent_seconds
         self._gates = gates
 
     @asynccontextmanager
@@ -123,7 +126,7 @@ class Announcing:
         """
         async with self._database.kept_connection() as connection:
             held = await connection.fetchval(
-                statements.text("try_publishing_lock"), PUBLISHING_LOCK, f"{SILENT_SECONDS:g}s"
+                statements.text("try_publishing_lock"), PUBLISHING_LOCK, f"{self._silent_seconds:g}s"
             )
             if not held:
                 yield None

@@ -35,8 +35,8 @@ NAME = "relay gateway barrier"
 LONGEST_SECONDS = 5.0
 """How long one barrier may be out."""
 
-FORGOTTEN_SECONDS = 2 * LONGEST_SECONDS
-"""Nobody waits any more for a barrier that is older: its process was killed."""
+FORGOTTEN_FACTOR = 2
+"""A barrier that is this many times older than its time limit belongs to a process that was killed."""
 
 WATCH_SECONDS = 0.1
 """For how long standbys are looked at that are about to have it, before a barrier is sent."""
@@ -87,8 +87,20 @@ class Barrier:
     caller waits at most.
     """
 
-    def __init__(self, database: Database, *, quorum: int, seconds: float, ambient: Ambient, emit: Listener) -> None:
+    def __init__(
+        self,
+        database: Database,
+        *,
+        quorum: int,
+        seconds: float,
+        ambient: Ambient,
+        emit: Listener,
+        longest_seconds: float = LONGEST_SECONDS,
+        watch_seconds: float = WATCH_SECONDS,
+    ) -> None:
         self._database = database
+        self._longest_seconds = longest_seconds
+        self._watch_seconds = watch_seconds
         self._quorum = quorum
         self._seconds = seconds
         self._ambient = ambient
@@ -156,7 +168,7 @@ class Barrier:
             waiters, self._waiting = self._waiting, []
             self._called.clear()
             try:
-                async with asyncio.timeout(LONGEST_SECONDS):
+                async with asyncio.timeout(self._longest_seconds):
                     sight = await self._ask(probing=self.missing is not None or any(each.now for each in waiters))
                 await self._learn(sight, waiters)
             except TimeoutError:
@@ -191,7 +203,11 @@ class Barrier:
         sight = await look(connection, awaits=True)
         while not sight.replaces_barrier(self._quorum):
             watched = self._ambient.monotonic() - began
-            if watched > WATCH_SECONDS or sight.streaming < self.standbys_needed or sight.shortcoming(self._quorum):
+            if (
+                watched > self._watch_seconds
+                or sight.streaming < self.standbys_needed
+                or sight.shortcoming(self._quorum)
+            ):
                 return None
             await self._ambient.sleep(max(FIRST_LOOK_SECONDS, watched / 4))
             sight = await look(connection, sight.log_to, awaits=True)
@@ -250,7 +266,9 @@ class Barrier:
             return
         try:
             async with self._database.connection() as connection:
-                await connection.execute(statements.text("end_barriers"), NAME, process, FORGOTTEN_SECONDS)
+                await connection.execute(
+                    statements.text("end_barriers"), NAME, process, FORGOTTEN_FACTOR * self._longest_seconds
+                )
         except StoreUnavailable as fault:
             logger.warning("barrier_may_wait", extra={"fields": {"detail": str(fault)}})
 

@@ -117,6 +117,7 @@ class Database:
         commits: Commits = Commits.HERE,
         within: float | None = None,
         pooled: bool = False,
+        connect_seconds: float = CONNECT_TIMEOUT,
     ) -> Database:
         """Open a pool of at most `size` connections that call themselves `name`. Raises `StoreUnavailable`.
 
@@ -140,7 +141,7 @@ class Database:
                 min_size=0,  # the driver would keep up a floor by itself, with a traceback for each failure
                 max_size=size,
                 connect=dial,
-                timeout=CONNECT_TIMEOUT,
+                timeout=connect_seconds,
                 command_timeout=within,
                 server_settings={"application_name": name} | ({} if pooled else settings),
                 statement_cache_size=0 if pooled else STATEMENTS_KEPT,

@@ -133,8 +133,12 @@ class Picked:
 class DeadLetters:
     """The dead letters of one database."""
 
-    def __init__(self, database: Database) -> None:
+    def __init__(
+        self, database: Database, *, most_counted: int = MOST_COUNTED, most_of_a_group: int = MOST_COUNTED_OF_A_GROUP
+    ) -> None:
         self._database = database
+        self._most_counted = most_counted
+        self._most_of_a_group = most_of_a_group
 
     async def list(
         self, tenant: str, wanted: DeadLetterFilter, *, before: DeadPlace = DEAD_NEWEST, limit: int
@@ -154,9 +158,14 @@ class DeadLetters:
     async def groups(self, tenant: str, *, after: GroupPlace = FIRST_GROUP, limit: int) -> Grouped:
         """The tenant's dead letters by endpoint and reason, in the order of both, those after the place."""
         async with self._database.snapshot() as connection:
-            unrouted = await connection.fetchrow(statements.text("group_unrouted"), tenant, MOST_COUNTED_OF_A_GROUP)
+            unrouted = await connection.fetchrow(statements.text("group_unrouted"), tenant, self._most_of_a_group)
             rows = await connection.fetch(
-                statements.text("group_dead_letters"), tenant, *after, limit + 1, MOST_COUNTED, MOST_COUNTED_OF_A_GROUP
+                statements.text("group_dead_letters"),
+                tenant,
+                *after,
+                limit + 1,
+                self._most_counted,
+                self._most_of_a_group,
             )
         assert unrouted is not None, "it counts"
         if after == FIRST_GROUP and unrouted["count"]:
@@ -173,6 +182,7 @@ async def pick(
     limit: int,
     after: DeadPlace | None = None,
     redrivable: RuleSet | None = None,
+    windows: tuple[int, ...] = PICK_WINDOWS,
 ) -> Picked:
     """The oldest `limit` dead letters after the place that are wanted; fewer where many are looked at in vain.
 
@@ -187,7 +197,7 @@ async def pick(
         page = _cut([place for place in found if place > (after or first)], limit)
     else:
         stretch = _pick_stretch(connection, tenant, wanted, _pick_of(tenant, wanted, endpoints, redrivable), unrouted)
-        page = await walk(stretch, max(first, after or first), limit, PICK_WINDOWS)
+        page = await walk(stretch, max(first, after or first), limit, windows)
     return Picked(
         deliveries=tuple(place.id for place in page.items if place.id not in unrouted),
         unrouted=tuple(place.id for place in page.items if place.id in unrouted),

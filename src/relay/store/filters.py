@@ -64,14 +64,16 @@ def types(pattern: str | None) -> Types:
     return Types(exact=pattern)
 
 
-async def endpoints_of(connection: Connection, tenant: str, consumer: str | None) -> list[UUID] | None:
+async def endpoints_of(
+    connection: Connection, tenant: str, consumer: str | None, *, most: int = MOST_OF_A_NAME
+) -> list[UUID] | None:
     """The tenant's endpoints of that name, removed ones included (the last ones of many); None where no name is given.
 
     Raises `UnknownConsumer`.
     """
     if consumer is None:
         return None
-    rows = await connection.fetch(statements.text("endpoints_named"), tenant, consumer, MOST_OF_A_NAME)
+    rows = await connection.fetch(statements.text("endpoints_named"), tenant, consumer, most)
     if not rows:
         raise UnknownConsumer(f"no endpoint (nor a removed one) is named {consumer}")
     return [row[0] for row in rows]

@@ -96,8 +96,12 @@ class LateLook:
 class Reporting:
     """The right to measure the queue for all, on the connection that holds the lock."""
 
-    def __init__(self, connection: Connection) -> None:
+    def __init__(
+        self, connection: Connection, lanes_at_once: int = LANES_AT_ONCE, measuring_seconds: float = MEASURING_SECONDS
+    ) -> None:
         self._connection = connection
+        self._measuring_seconds = measuring_seconds
+        self._lanes_at_once = lanes_at_once
         self._lost = asyncio.Event()
         self._oldest_open: dict[str, float] = {}
         connection.add_termination_listener(lambda _: self._lost.set())
@@ -108,7 +112,7 @@ class Reporting:
 
     async def measure(self, promises: Promises = DEFAULT_PROMISES) -> QueueMeasured:
         """The queue as it is now."""
-        connection, bound = self._connection, MEASURING_SECONDS
+        connection, bound = self._connection, self._measuring_seconds
         row = await connection.fetchrow(
             statements.text("measure_queue"),
             promises.retry_window_seconds,
@@ -116,7 +120,7 @@ class Reporting:
             promises.ack_seconds,
             timeout=bound,
         )
-        late = await _lateness(connection, bound)
+        late = await _lateness(connection, self._lanes_at_once, bound)
         dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=bound)
         breakers = await connection.fetch(statements.text("open_breakers"), timeout=bound)
         assert row is not None, "an aggregate answers one row"
@@ -145,7 +149,7 @@ class Reporting:
         """Keep, for each tenant that has any, how old its oldest open receipt was when that was measured last."""
         oldest = self._oldest_open
         await self._connection.execute(
-            statements.text("keep_oldest_open"), list(oldest), list(oldest.values()), timeout=MEASURING_SECONDS
+            statements.text("keep_oldest_open"), list(oldest), list(oldest.values()), timeout=self._measuring_seconds
         )
 
 
@@ -166,8 +170,18 @@ class Heartbeat:
 class Health:
     """Heartbeats and gauges of one database."""
 
-    def __init__(self, database: Database) -> None:
+    def __init__(
+        self,
+        database: Database,
+        *,
+        lanes_at_once: int = LANES_AT_ONCE,
+        silent_seconds: float = SILENT_REPORTER_SECONDS,
+        measuring_seconds: float = MEASURING_SECONDS,
+    ) -> None:
         self._database = database
+        self._lanes_at_once = lanes_at_once
+        self._silent_seconds = silent_seconds
+        self._measuring_seconds = measuring_seconds
 
     async def writes(self) -> None:
         """Return if the database answers and can write to its disk. Raises `CannotWrite`, `StoreUnavailable`.
@@ -246,7 +260,7 @@ class Health:
     async def look_for_late(self, after: UUID = FIRST_LANE) -> LateLook:
         """How late the earliest delivery is of some thousand lanes with something pending behind that one."""
         async with self._database.connection() as connection:
-            return await _look_for_late(connection, after)
+            return await _look_for_late(connection, after, self._lanes_at_once)
 
     async def owed(self) -> int:
         """How many deliveries are pending or in flight."""
@@ -266,10 +280,10 @@ class Health:
                 if held:
                     await connection.execute(
                         statements.text("bound_reporter"),
-                        f"{SILENT_REPORTER_SECONDS:.0f}s",
-                        f"{MEASURING_SECONDS:.0f}s",
+                        f"{self._silent_seconds:.0f}s",
+                        f"{self._measuring_seconds:.0f}s",
                     )
-                yield Reporting(connection) if held else None
+                yield Reporting(connection, self._lanes_at_once, self._measuring_seconds) if held else None
             except BaseException:
                 # the lock goes with the session, whatever state that is in
                 throw_away(connection)
@@ -298,20 +312,20 @@ class Health:
         return made
 
 
-async def _lateness(connection: Connection, within: float) -> float | None:
+async def _lateness(connection: Connection, lanes: int, within: float) -> float | None:
     """Of all lanes, each look `within` seconds."""
     found: list[float] = []
     after: UUID | None = FIRST_LANE
     while after is not None:
-        look = await _look_for_late(connection, after, within)
+        look = await _look_for_late(connection, after, lanes, within)
         found += [] if look.late is None else [look.late]
         after = look.go_on_behind
     return max(found, default=None)
 
 
-async def _look_for_late(connection: Connection, after: UUID, within: float | None = None) -> LateLook:
+async def _look_for_late(connection: Connection, after: UUID, lanes: int, within: float | None = None) -> LateLook:
     """One look, `within` seconds or the pool's own bound."""
-    row = await connection.fetchrow(statements.text("measure_lateness"), after, LANES_AT_ONCE, timeout=within)
+    row = await connection.fetchrow(statements.text("measure_lateness"), after, lanes, timeout=within)
     assert row is not None, "an aggregate answers one row"
     return LateLook(row["late"], row["last"])
 

@@ -24,7 +24,7 @@ from relay.domain.routing import Rule, RuleSet
 from relay.domain.telemetry import Happening, ReceiptsClosed, ReceiptsRedriven
 from relay.store import audit, request_keys, statements
 from relay.store.database import Connection, Database
-from relay.store.dead_letters import DeadPlace, Picked, pick
+from relay.store.dead_letters import PICK_WINDOWS, DeadPlace, Picked, pick
 from relay.store.filters import DeadLetterFilter, endpoints_of
 from relay.store.receipts import DeliveryView, delivery_view
 from relay.store.request_keys import KeptAnswer, RequestKey
@@ -107,11 +107,30 @@ class _Owed(NamedTuple):
     day: date
 
 
+@dataclass(frozen=True, slots=True)
+class BulkLimits:
+    """Limits on the rows that one bulk call scans and the deliveries that it creates."""
+
+    windows: tuple[int, ...] = PICK_WINDOWS
+    fan_out: int = MOST_FAN_OUT
+
+
+DEFAULT_BULK_LIMITS = BulkLimits()
+
+
 class Redrive:
     """The changes that one request may make, inside its transaction and for its tenant alone."""
 
-    def __init__(self, connection: Connection, tenant: str, entropy: Entropy, author: Author | None = None) -> None:
+    def __init__(
+        self,
+        connection: Connection,
+        tenant: str,
+        entropy: Entropy,
+        author: Author | None = None,
+        limits: BulkLimits = DEFAULT_BULK_LIMITS,
+    ) -> None:
         self._connection = connection
+        self._limits = limits
         self._tenant = tenant
         self._entropy = entropy
         self._author = author
@@ -176,7 +195,15 @@ class Redrive:
         `UnknownConsumer`.
         """
         rules = await self._rules()
-        picked = await pick(self._connection, self._tenant, wanted, limit=limit, after=after, redrivable=rules)
+        picked = await pick(
+            self._connection,
+            self._tenant,
+            wanted,
+            limit=limit,
+            after=after,
+            redrivable=rules,
+            windows=self._limits.windows,
+        )
         if dry_run:
             return Counted(picked.count, picked.next is not None, picked.next)
         counted = await self._redrive_picked(picked, rules, after, wanted.until)
@@ -190,7 +217,9 @@ class Redrive:
 
         A receipt of which nothing else is owed closes as incomplete. Raises `UnknownConsumer`.
         """
-        picked = await pick(self._connection, self._tenant, wanted, limit=limit, after=after)
+        picked = await pick(
+            self._connection, self._tenant, wanted, limit=limit, after=after, windows=self._limits.windows
+        )
         if dry_run:
             return Counted(picked.count, picked.next is not None, picked.next)
         rows = await self._connection.fetch(
@@ -281,7 +310,7 @@ class Redrive:
         left = False
         for row in held:
             wanted = rules.route(self._tenant, row["type"])
-            if fan_outs and len(made) + len(wanted) > MOST_FAN_OUT:
+            if fan_outs and len(made) + len(wanted) > self._limits.fan_out:
                 left = True
                 break
             made += self._owed(row, wanted)
@@ -332,8 +361,16 @@ class Redrive:
 class Redrives:
     """The re-drives and discards of one database."""
 
-    def __init__(self, database: Database, *, entropy: Entropy, key_retention_seconds: float) -> None:
+    def __init__(
+        self,
+        database: Database,
+        *,
+        entropy: Entropy,
+        key_retention_seconds: float,
+        limits: BulkLimits = DEFAULT_BULK_LIMITS,
+    ) -> None:
         self._database = database
+        self._limits = limits
         self._entropy = entropy
         self._key_retention_seconds = key_retention_seconds
 
@@ -355,7 +392,7 @@ class Redrives:
                 kept = await request_keys.claim(connection, tenant, key, self._key_retention_seconds)
                 if kept is not None:
                     return Performed(kept, replayed=True, effect=Effect())
-            redrive = Redrive(connection, tenant, self._entropy, author)
+            redrive = Redrive(connection, tenant, self._entropy, author, self._limits)
             answer = await work(redrive)
             if key is not None:
                 await request_keys.keep(connection, tenant, key, answer)

@@ -36,7 +36,7 @@ class Snapshot:
     mark: UUID | None = None
 
 
-async def snapshot(database: Database, known: Snapshot | None = None) -> Snapshot:
+async def snapshot(database: Database, known: Snapshot | None = None, *, page_size: int = PAGE) -> Snapshot:
     """The rules as they are now. From those that are `known` if what happened since is on record, else from all.
 
     Raises `StoreUnavailable`.
@@ -44,11 +44,11 @@ async def snapshot(database: Database, known: Snapshot | None = None) -> Snapsho
     found = None if known is None else await _changed(database, known)
     while found is None:
         # what changes while the pages are read is in the changes since the beginning
-        found = await _changed(database, await _whole(database))
+        found = await _changed(database, await _whole(database, page_size))
     return found
 
 
-async def _whole(database: Database) -> Snapshot:
+async def _whole(database: Database, page_size: int) -> Snapshot:
     """All rules, each as it was at some moment between now and the end, and the versions of now."""
     async with database.connection() as connection:
         row = await connection.fetchrow(statements.text("changed_rules"), None, None, None)
@@ -57,10 +57,10 @@ async def _whole(database: Database) -> Snapshot:
     # many endpoints want the same, of one tenant: a million of them take half the memory
     tenants: dict[str, str] = {}
     wanted: dict[tuple[str, ...], tuple[str, ...]] = {}
-    after, rows = _FIRST, PAGE
-    while rows == PAGE:
+    after, rows = _FIRST, page_size
+    while rows == page_size:
         async with database.connection() as connection:
-            page = await connection.fetch(statements.text("list_rules"), after, PAGE)
+            page = await connection.fetch(statements.text("list_rules"), after, page_size)
         for endpoint, tenant, name, event_types in page:
             if event_types is None:
                 continue

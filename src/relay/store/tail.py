@@ -68,7 +68,8 @@ class Followed:
 class Tail:
     """The end of one database's journal. Everything here raises `StoreUnavailable`."""
 
-    def __init__(self, database: Database, barrier: Barrier) -> None:
+    def __init__(self, database: Database, barrier: Barrier, *, most_back: int = MOST_BACK) -> None:
+        self._most_back = most_back
         self._database = database
         self._barrier = barrier
 
@@ -79,7 +80,7 @@ class Tail:
         timeline = self._barrier.timeline
         async with self._database.connection() as connection:
             rows = await connection.fetch(
-                statements.text("follow_journal"), tenant, after, from_day, MOST_BACK, most, consumer
+                statements.text("follow_journal"), tenant, after, from_day, self._most_back, most, consumer
             )
         if not rows:
             return None

@@ -42,9 +42,20 @@ def _nobody() -> None:
 class WakeupListener:
     """Listens on a connection of its own and says so when that connection is lost."""
 
-    def __init__(self, dsn: str, *, name: str) -> None:
+    def __init__(
+        self,
+        dsn: str,
+        *,
+        name: str,
+        quiet_seconds: float = QUIET_SECONDS,
+        answer_seconds: float = ANSWER_SECONDS,
+        connect_seconds: float = CONNECT_TIMEOUT,
+    ) -> None:
         self._dsn = dsn
         self._name = name
+        self._quiet_seconds = quiet_seconds
+        self._answer_seconds = answer_seconds
+        self._connect_seconds = connect_seconds
 
     async def listen(self, on_wakeup: Callable[[], None], on_answer: Callable[[], None] = _nobody) -> None:
         """Call `on_wakeup` for each wake-up until the connection is lost (raises `StoreUnavailable`) or cancelled.
@@ -54,8 +65,8 @@ class WakeupListener:
         with faults.translated():
             connection = await connect(
                 self._dsn,
-                timeout=CONNECT_TIMEOUT,
-                command_timeout=ANSWER_SECONDS,
+                timeout=self._connect_seconds,
+                command_timeout=self._answer_seconds,
                 server_settings={"application_name": self._name},
             )
         lost = asyncio.Event()
@@ -65,7 +76,7 @@ class WakeupListener:
                 await connection.add_listener(CHANNEL, lambda *_: on_wakeup())
                 # what came due while nobody listened
                 on_wakeup()
-                while not await _is_set(lost, within=QUIET_SECONDS):
+                while not await _is_set(lost, within=self._quiet_seconds):
                     await connection.execute("select 1")
                     on_answer()
             raise faults.StoreUnavailable("the connection that listens for wake-ups was lost")

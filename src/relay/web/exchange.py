@@ -107,11 +107,11 @@ class Intake:
             body += part
         return bytes(body)
 
-    async def discard(self) -> None:
+    async def discard(self, seconds: float = DISCARD_SECONDS) -> None:
         """Let the rest of the body go by, for a moment and within bounds, and keep nothing of it."""
         left = DISCARD_BYTES
         try:
-            async with asyncio.timeout(DISCARD_SECONDS):
+            async with asyncio.timeout(seconds):
                 while not self.ended and left > 0:
                     left -= len((await self.receive()).get("body", b""))
         except TimeoutError:
@@ -182,7 +182,7 @@ class BodyReader:
             loop.call_later(self._sweep_seconds, self._sweep, loop)
 
 
-async def send_answer(answer: Answer, intake: Intake, send: Send) -> None:
+async def send_answer(answer: Answer, intake: Intake, send: Send, discard_seconds: float = DISCARD_SECONDS) -> None:
     """Send an answer, and end the connection if the request's body is still under way.
 
     What is left of such a body must be neither kept nor read for ever; but closing a connection that has unread data
@@ -201,5 +201,5 @@ async def send_answer(answer: Answer, intake: Intake, send: Send) -> None:
     headers.append(_CLOSE)
     await send({"type": "http.response.start", "status": answer.status, "headers": headers})
     await send({"type": "http.response.body", "body": answer.body, "more_body": True})
-    await intake.discard()
+    await intake.discard(discard_seconds)
     await send({"type": "http.response.body", "body": b""})

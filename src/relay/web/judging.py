@@ -72,11 +72,27 @@ class Weighed:
     weight: int | None
 
 
+@dataclass(frozen=True, slots=True)
+class JudgeLimits:
+    """The queue and time limits of schema validation. The constants that supply the defaults explain each one."""
+
+    most_waiting: int = MOST_WAITING
+    long_seconds: float = LONG_SECONDS
+    watched_questions: int = WATCHED_QUESTIONS
+    waiting_seconds: float = WAITING_SECONDS
+    answering_seconds: float = ANSWERING_SECONDS
+
+
+DEFAULT_LIMITS = JudgeLimits()
+
+
 class Judge:
     """The judges of a process; each is made when it is first asked, and again when one was lost."""
 
-    def __init__(self) -> None:
-        self._first, self._second = _Asking(niceness=0, has_spare=True), _Asking(niceness=SECOND_NICENESS)
+    def __init__(self, limits: JudgeLimits = DEFAULT_LIMITS) -> None:
+        self._limits = limits
+        self._first = _Asking(limits, niceness=0, has_spare=True)
+        self._second = _Asking(limits, niceness=SECOND_NICENESS)
         self._watched: dict[str, int] = {}
         """How many ordinary questions are still wanted of a tenant that had a long one."""
 
@@ -110,12 +126,12 @@ class Judge:
         try:
             said = await asking.ask(question)
         except (BeyondBounds, TimeoutError) as fault:
-            self._watched[tenant] = WATCHED_QUESTIONS
+            self._watched[tenant] = self._limits.watched_questions
             if isinstance(fault, TimeoutError):
                 raise Refused(OVERLOADED) from None
             raise
-        if said.seconds > LONG_SECONDS:
-            self._watched[tenant] = WATCHED_QUESTIONS
+        if said.seconds > self._limits.long_seconds:
+            self._watched[tenant] = self._limits.watched_questions
         elif tenant in self._watched:
             self._watched[tenant] -= 1
             if not self._watched[tenant]:
@@ -126,7 +142,8 @@ class Judge:
 class _Asking:
     """One judge, and those who wait for it."""
 
-    def __init__(self, *, niceness: int, has_spare: bool = False) -> None:
+    def __init__(self, limits: JudgeLimits, *, niceness: int, has_spare: bool = False) -> None:
+        self._limits = limits
         self._niceness = niceness
         self._has_spare = has_spare
         self._turns = Turns()
@@ -144,12 +161,12 @@ class _Asking:
     @asynccontextmanager
     async def turn(self, tenant: str) -> AsyncIterator[None]:
         """A tenant's turn to ask. Raises `Refused` (`overloaded`)."""
-        if self._waiting[tenant] >= MOST_WAITING:
+        if self._waiting[tenant] >= self._limits.most_waiting:
             raise Refused(OVERLOADED)
         self._waiting[tenant] += 1
         try:
             try:
-                async with asyncio.timeout(WAITING_SECONDS):
+                async with asyncio.timeout(self._limits.waiting_seconds):
                     await self._turns.take(tenant)
             except TimeoutError:
                 raise Refused(OVERLOADED) from None
@@ -165,7 +182,7 @@ class _Asking:
     async def ask(self, question: Question) -> Said:
         """The answer, in one's turn. Raises `BeyondBounds`, `Refused` (`overloaded`) and `TimeoutError`."""
         try:
-            async with asyncio.timeout(ANSWERING_SECONDS):
+            async with asyncio.timeout(self._limits.answering_seconds):
                 return await self._ask_twice(question)
         finally:
             await self._keep_spare()
@@ -230,9 +247,9 @@ class _Asking:
 
 
 @asynccontextmanager
-async def judging() -> AsyncIterator[Judge]:
+async def judging(limits: JudgeLimits = DEFAULT_LIMITS) -> AsyncIterator[Judge]:
     """A judge, ended with the block."""
-    judge_of_process = Judge()
+    judge_of_process = Judge(limits)
     try:
         yield judge_of_process
     finally:
