@@ -11,7 +11,6 @@ from functools import partial
 
 import pytest
 
-from relay.app import accepting
 from relay.app.accepting import Acceptor
 from relay.app.listening import listen
 from relay.settings import Bind
@@ -85,12 +84,9 @@ class Exhausted:
         return self._listener.fileno()
 
 
-async def test_a_system_without_descriptors_is_given_a_moment(
-    listener: socket.socket, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(accepting, "PAUSE_SECONDS", 0.01)
+async def test_a_system_without_descriptors_is_given_a_moment(listener: socket.socket) -> None:
     exhausted = Exhausted(listener)
-    acceptor = Acceptor(exhausted, partial(Counted, "a"), None, 1.0)  # type: ignore[arg-type]  # what it uses of a socket
+    acceptor = Acceptor(exhausted, partial(Counted, "a"), None, 1.0, pause_seconds=0.01)
     assert await owner(listener.getsockname()) == b"a"
     assert exhausted.asked == 2
     acceptor.close()

@@ -10,13 +10,13 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
+import pytest
+
 PATIENCE_SECONDS = 30.0
 
 PROGRAM = """
 import asyncio, sys
 from relay.app import interruption
-
-interruption.SAME_SECONDS = float(sys.argv[1])
 
 async def body(hurry):
     try:
@@ -28,7 +28,7 @@ async def body(hurry):
             await hurry.wait()
         print("clean", flush=True)
 
-print("interrupted", asyncio.run(interruption.until_interrupted(body)), flush=True)
+print("interrupted", asyncio.run(interruption.until_interrupted(body, same_seconds=float(sys.argv[1]))), flush=True)
 input()
 """
 
@@ -59,10 +59,11 @@ def says(process: subprocess.Popen[str]) -> str:
     return process.stdout.readline().strip()
 
 
-def test_a_body_cleans_up_and_the_interruption_is_told() -> None:
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGHUP], ids=lambda number: number.name)
+def test_a_body_cleans_up_and_the_interruption_is_told(number: signal.Signals) -> None:
     with running(0.0, "end") as process:
         assert says(process) == "working"
-        process.send_signal(signal.SIGINT)
+        process.send_signal(number)
         assert [says(process) for _ in range(3)] == ["cleaning up", "clean", "interrupted True"]
 
 

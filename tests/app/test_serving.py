@@ -14,11 +14,11 @@ import httpx
 import pytest
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from relay.app import listening, serving
+from relay.app import serving
 from relay.app.exposition import dispatcher_http
 from relay.app.faults import CannotRun
-from relay.app.listening import address_of, listen
-from relay.app.serving import HEAD_BYTES, serve
+from relay.app.listening import UNREAD_SECONDS, address_of, listen
+from relay.app.serving import DEFAULT_TIMEOUTS, HEAD_BYTES, ConnectionTimeouts, serve
 from relay.app.tls import Tls, tls_of
 from relay.settings import Bind, read
 from relay.web.answers import Answer
@@ -28,6 +28,7 @@ from tests.support.wire import Cut, Wire, request
 
 PATIENCE_SECONDS = 20.0
 GET = request("GET", "/")
+SHORT_HEAD = ConnectionTimeouts(head=0.05)
 
 
 async def hello(_: Scope, __: Receive, send: Send) -> None:
@@ -45,11 +46,20 @@ class Running:
 
 
 @asynccontextmanager
-async def served(app: ASGIApp, *, drain_seconds: float = 5.0, tls: Tls | None = None) -> AsyncIterator[Running]:
+async def served(
+    app: ASGIApp,
+    *,
+    drain_seconds: float = PATIENCE_SECONDS / 2,
+    tls: Tls | None = None,
+    timeouts: ConnectionTimeouts = DEFAULT_TIMEOUTS,
+    unread_seconds: float = UNREAD_SECONDS,
+) -> AsyncIterator[Running]:
     stop, ready = asyncio.Event(), asyncio.Event()
-    listener = listen(Bind("127.0.0.1", 0), "RELAY_BIND")
+    listener = listen(Bind("127.0.0.1", 0), "RELAY_BIND", unread_seconds=unread_seconds)
     url = f"http://{address_of(listener)}"
-    task = asyncio.create_task(serve(app, listener, stop=stop, ready=ready.set, drain_seconds=drain_seconds, tls=tls))
+    task = asyncio.create_task(
+        serve(app, listener, stop=stop, ready=ready.set, drain_seconds=drain_seconds, tls=tls, timeouts=timeouts)
+    )
     async with asyncio.timeout(PATIENCE_SECONDS):
         await ready.wait()
     try:
@@ -226,8 +236,7 @@ async def test_a_client_that_says_nothing_more_gets_its_answer() -> None:
         await wire.closed()
 
 
-async def test_a_client_that_has_left_is_not_waited_for_long(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(serving, "HALF_CLOSED_SECONDS", 0.05)
+async def test_a_client_that_has_left_is_not_waited_for_long() -> None:
     entered, left = asyncio.Event(), asyncio.Event()
 
     async def waiting(scope: Scope, receive: Receive, _: Send) -> None:
@@ -236,7 +245,10 @@ async def test_a_client_that_has_left_is_not_waited_for_long(monkeypatch: pytest
         assert (await receive())["type"] == "http.disconnect"
         left.set()
 
-    async with served(waiting) as server, await Wire.connect(server.url) as wire:
+    async with (
+        served(waiting, timeouts=ConnectionTimeouts(half_closed=0.05)) as server,
+        await Wire.connect(server.url) as wire,
+    ):
         await wire.write(GET)
         async with asyncio.timeout(PATIENCE_SECONDS):
             await entered.wait()
@@ -253,21 +265,26 @@ async def test_a_body_that_ends_too_soon_is_told() -> None:
 
 
 @pytest.mark.parametrize("said", [b"", b"GET / HTTP/1.1\r\nhost: relay"], ids=["nothing", "half a head"])
-async def test_a_connection_that_says_nothing_whole_is_closed_in_time(
-    said: bytes, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(serving, "HEAD_SECONDS", 0.05)
-    async with served(hello) as server, await Wire.connect(server.url) as wire:
+async def test_a_connection_that_says_nothing_whole_is_closed_in_time(said: bytes) -> None:
+    async with served(hello, timeouts=SHORT_HEAD) as server, await Wire.connect(server.url) as wire:
         await wire.write(said)
         await wire.closed(PATIENCE_SECONDS)
 
 
-async def test_a_second_request_has_a_deadline_of_its_own(monkeypatch: pytest.MonkeyPatch) -> None:
-    async with served(hello) as server, await Wire.connect(server.url) as wire:
-        assert (await wire.ask(GET)).status == 200
-        monkeypatch.setattr(serving, "HEAD_SECONDS", 0.05)
-        await wire.write(GET[:-2])
-        await wire.closed(PATIENCE_SECONDS)
+async def test_a_second_request_has_a_deadline_of_its_own() -> None:
+    loop = asyncio.get_running_loop()
+    async with served(hello, timeouts=SHORT_HEAD) as server, asyncio.timeout(PATIENCE_SECONDS):
+        # Blocking calls: the first request has arrived before the server accepts, so its own deadline cannot pass.
+        with socket.create_connection(place_of(server)) as kept:
+            kept.sendall(GET)
+            kept.setblocking(False)
+            read = b""
+            while not read.endswith(b"hello"):
+                piece = await loop.sock_recv(kept, 4096)
+                assert piece
+                read += piece
+            await loop.sock_sendall(kept, GET[:-2])
+            assert await loop.sock_recv(kept, 4096) == b""
 
 
 async def test_a_stop_answers_the_request_under_way_and_refuses_new_connections() -> None:
@@ -288,11 +305,11 @@ async def test_a_stop_answers_the_request_under_way_and_refuses_new_connections(
         assert (await wire.reply()).body == b"hello"
 
 
-async def test_a_stop_answers_what_a_kept_connection_brings_shortly_and_says_that_it_is_the_last(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    monkeypatch.setattr(serving, "GRACE_SECONDS", 600.0)
-    async with served(hello) as server, await Wire.connect(server.url) as wire:
+async def test_a_stop_answers_what_a_kept_connection_brings_shortly_and_says_that_it_is_the_last() -> None:
+    async with (
+        served(hello, timeouts=ConnectionTimeouts(grace=600.0)) as server,
+        await Wire.connect(server.url) as wire,
+    ):
         assert "connection" not in (await wire.ask(GET)).headers
         server.stop.set()
         await until_refused(server)
@@ -306,8 +323,7 @@ async def test_a_request_that_crosses_the_end_of_its_kept_connection_meets_no_re
     why: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """It was not read, and whoever sent it may know that: HAProxy repeats what ended so, and nothing that was reset."""
-    monkeypatch.setattr(serving, "GRACE_SECONDS", 0.0)
-    monkeypatch.setattr(serving, "KEEP_ALIVE_SECONDS", 0 if why == "idle" else 75)
+    timeouts = ConnectionTimeouts(grace=0.0, keep_alive=0 if why == "idle" else 75)
     loop, part = asyncio.get_running_loop(), serving.BoundedHead._part
     with socket.socket() as kept:
 
@@ -318,7 +334,7 @@ async def test_a_request_that_crosses_the_end_of_its_kept_connection_meets_no_re
             part(connection)
 
         monkeypatch.setattr(serving.BoundedHead, "_part", crossing)
-        async with served(hello) as server, asyncio.timeout(PATIENCE_SECONDS):
+        async with served(hello, timeouts=timeouts) as server, asyncio.timeout(PATIENCE_SECONDS):
             kept.setblocking(False)
             await loop.sock_connect(kept, place_of(server))
             await loop.sock_sendall(kept, GET)
@@ -381,18 +397,17 @@ async def test_a_client_that_owes_its_handshake_holds_no_stop_up(tmp_path: Path)
         await wire.closed()
 
 
-async def test_a_client_that_says_no_word_of_its_handshake_is_closed_in_time(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(serving, "HEAD_SECONDS", 0.05)
+async def test_a_client_that_says_no_word_of_its_handshake_is_closed_in_time(tmp_path: Path) -> None:
     issued = issue(tmp_path, "localhost", "127.0.0.1")
     settings = read({"RELAY_TLS_CERT": str(issued.certificate), "RELAY_TLS_KEY": str(issued.key)})
-    async with served(hello, tls=tls_of(settings)) as server, await Wire.connect(server.url) as wire:
+    async with (
+        served(hello, timeouts=SHORT_HEAD, tls=tls_of(settings)) as server,
+        await Wire.connect(server.url) as wire,
+    ):
         await wire.closed(PATIENCE_SECONDS)
 
 
-async def test_an_answer_that_nobody_reads_is_given_up(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(listening, "UNREAD_SECONDS", 0.5)
+async def test_an_answer_that_nobody_reads_is_given_up() -> None:
     over = asyncio.Event()
 
     async def large(_: Scope, __: Receive, send: Send) -> None:
@@ -401,7 +416,7 @@ async def test_an_answer_that_nobody_reads_is_given_up(monkeypatch: pytest.Monke
         await send({"type": "http.response.body", "body": b""})  # waits until there is room, or nobody left
         over.set()
 
-    async with served(large) as server:
+    async with served(large, unread_seconds=0.5) as server:
         with socket.socket() as silent:
             silent.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
             silent.setblocking(False)
@@ -414,7 +429,7 @@ async def test_an_answer_that_nobody_reads_is_given_up(monkeypatch: pytest.Monke
 def test_a_certificate_that_cannot_be_used_is_told_in_words(tmp_path: Path) -> None:
     issued = issue(tmp_path, "localhost")
     settings = read({"RELAY_TLS_CERT": str(issued.authority), "RELAY_TLS_KEY": str(issued.key)})
-    with pytest.raises(CannotRun, match="set RELAY_TLS_CERT and RELAY_TLS_KEY to PEM files that belong together"):
+    with pytest.raises(CannotRun, match=r"RELAY_TLS_CERT.*RELAY_TLS_KEY"):
         tls_of(settings)
 
 

@@ -33,10 +33,13 @@ class Acceptor:
         make_protocol: Callable[[], asyncio.Protocol],
         tls: ssl.SSLContext | None,
         handshake_seconds: float,
+        *,
+        pause_seconds: float = PAUSE_SECONDS,
     ) -> None:
         self._listener = listener
         self._make_protocol = make_protocol
         self._tls = tls
+        self._pause_seconds = pause_seconds
         self._handshake_seconds = handshake_seconds if tls is not None else None
         self._loop = asyncio.get_running_loop()
         self._opening: set[asyncio.Task[None]] = set()
@@ -88,7 +91,7 @@ class Acceptor:
         except OSError as fault:
             _tell_of(fault)
             self._rest()
-            self._pause = self._loop.call_later(PAUSE_SECONDS, self._resume)
+            self._pause = self._loop.call_later(self._pause_seconds, self._resume)
 
     def _take(self) -> bool:
         """Take one who waits; answers whether anybody did. Raises `OSError` if the system has no room for one more."""

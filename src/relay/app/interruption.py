@@ -17,11 +17,13 @@ SAME_SECONDS = 0.5
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
-async def until_interrupted(body: Callable[[asyncio.Event], Coroutine[None, None, None]]) -> bool:
+async def until_interrupted(
+    body: Callable[[asyncio.Event], Coroutine[None, None, None]], *, same_seconds: float = SAME_SECONDS
+) -> bool:
     """Run a body to its end, or cancel it at the first signal; answers whether it was interrupted.
 
     The body gets an event that a later signal sets: then its clean-up should not wait for anybody. A signal that comes
-    within `SAME_SECONDS` is the one before it again: some programs send theirs to a process and to its whole group.
+    within `same_seconds` is the one before it again: some programs send theirs to a process and to its whole group.
     Call it once, as the last thing that a process does: the signals stay ignored behind it.
     """
     hurry = asyncio.Event()
@@ -34,7 +36,7 @@ async def until_interrupted(body: Callable[[asyncio.Event], Coroutine[None, None
         if not task.cancelling():
             last_at = loop.time()
             task.cancel()
-        elif loop.time() - last_at > SAME_SECONDS:
+        elif loop.time() - last_at > same_seconds:
             last_at = loop.time()
             hurry.set()
 

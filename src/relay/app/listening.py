@@ -19,7 +19,7 @@ UNREAD_SECONDS = 30.0
 """How long a client may leave an answer unread before the system ends its connection, whoever waits for that."""
 
 
-def listen(bind: Bind, setting: str) -> socket.socket:
+def listen(bind: Bind, setting: str, *, unread_seconds: float = UNREAD_SECONDS) -> socket.socket:
     """Bind and listen; port 0 takes a free port. `setting` is the variable to change if it fails.
 
     Raises `CannotRun` for a port that is taken and an address that this machine does not have.
@@ -35,7 +35,7 @@ def listen(bind: Bind, setting: str) -> socket.socket:
         # a port whose last connections are still winding down is free
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         # inherited by each connection
-        listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, int(UNREAD_SECONDS * 1000))
+        listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, int(unread_seconds * 1000))
         if family == socket.AF_INET6:
             # [::] means IPv6 alone, so that it does not depend on the machine's setting what is open
             listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)

@@ -11,6 +11,7 @@ import asyncio
 import socket
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, cast
 
@@ -60,6 +61,19 @@ NOBODYS = Peers()
 """For listeners behind which nobody asks who connects."""
 
 
+@dataclass(frozen=True, slots=True)
+class ConnectionTimeouts:
+    """How long the server waits for a client, in seconds. The constants above describe each value."""
+
+    keep_alive: int = KEEP_ALIVE_SECONDS
+    head: float = HEAD_SECONDS
+    half_closed: float = HALF_CLOSED_SECONDS
+    grace: float = GRACE_SECONDS
+
+
+DEFAULT_TIMEOUTS = ConnectionTimeouts()
+
+
 async def serve(
     app: ASGIApp,
     listener: socket.socket,
@@ -69,6 +83,7 @@ async def serve(
     drain_seconds: float,
     tls: Tls | None = None,
     peers: Peers = NOBODYS,
+    timeouts: ConnectionTimeouts = DEFAULT_TIMEOUTS,
 ) -> None:
     """Serve until `stop` is set, then close the socket and finish the requests under way, at most `drain_seconds` long.
 
@@ -86,10 +101,10 @@ async def serve(
         proxy_headers=False,
         server_header=False,
         backlog=BACKLOG,
-        timeout_keep_alive=KEEP_ALIVE_SECONDS,
+        timeout_keep_alive=timeouts.keep_alive,
         timeout_graceful_shutdown=max(1, round(drain_seconds)),
     )
-    await _Server(config, stop, ready, tls, peers).serve([listener])
+    await _Server(config, stop, ready, tls=tls, peers=peers, timeouts=timeouts).serve([listener])
 
 
 class _Server(uvicorn.Server):
@@ -98,18 +113,26 @@ class _Server(uvicorn.Server):
     """
 
     def __init__(
-        self, config: uvicorn.Config, stop: asyncio.Event, ready: Callable[[], None], tls: Tls | None, peers: Peers
+        self,
+        config: uvicorn.Config,
+        stop: asyncio.Event,
+        ready: Callable[[], None],
+        *,
+        tls: Tls | None,
+        peers: Peers,
+        timeouts: ConnectionTimeouts,
     ) -> None:
         super().__init__(config)
         self._stop = stop
         self._ready = ready
         self._tls = None if tls is None else tls.context()
         self._peers = peers
+        self._timeouts = timeouts
 
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
         """Accept connections from the sockets."""
-        make_protocol = partial(BoundedHead, self._peers, self.config, self.server_state)
-        self.servers = [Acceptor(each, make_protocol, self._tls, HEAD_SECONDS) for each in sockets or ()]  # type: ignore[misc]  # it has what uvicorn's shutdown asks of a server
+        make_protocol = partial(BoundedHead, self._peers, self._timeouts, self.config, self.server_state)
+        self.servers = [Acceptor(each, make_protocol, self._tls, self._timeouts.head) for each in sockets or ()]  # type: ignore[misc]  # it has what uvicorn's shutdown asks of a server
         self.started = True
 
     async def main_loop(self) -> None:
@@ -153,9 +176,12 @@ class BoundedHead(HttpToolsProtocol):
     _parted = False
     _head_timer: asyncio.TimerHandle | None = None
 
-    def __init__(self, peers: Peers, config: uvicorn.Config, server_state: ServerState) -> None:
+    def __init__(
+        self, peers: Peers, timeouts: ConnectionTimeouts, config: uvicorn.Config, server_state: ServerState
+    ) -> None:
         super().__init__(config, server_state, app_state={})
         self._peers = peers
+        self._timeouts = timeouts
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]  # as in uvicorn
         """Look who connected, once for all its requests. A connection that says nothing has a deadline, too."""
@@ -182,7 +208,7 @@ class BoundedHead(HttpToolsProtocol):
             self._refuse("the request ended before its body did")
             return None
         cycle.keep_alive = False
-        self.loop.call_later(HALF_CLOSED_SECONDS, self.transport.close)
+        self.loop.call_later(self._timeouts.half_closed, self.transport.close)
         return True
 
     # -- the end of a kept connection ---------------------------------------------------------------------------------
@@ -192,7 +218,7 @@ class BoundedHead(HttpToolsProtocol):
         self._leaving = True
         cycle: RequestResponseCycle | None = self.cycle
         if cycle is None or cycle.response_started:
-            self.loop.call_later(GRACE_SECONDS, self._part)
+            self.loop.call_later(self._timeouts.grace, self._part)
         else:
             cycle.keep_alive = False
 
@@ -311,7 +337,7 @@ class BoundedHead(HttpToolsProtocol):
         return b"".join(lines)
 
     def _watch_head(self) -> None:
-        self._head_timer = self.loop.call_later(HEAD_SECONDS, self._give_up)
+        self._head_timer = self.loop.call_later(self._timeouts.head, self._give_up)
 
     def _forget_head(self) -> None:
         if self._head_timer is not None:

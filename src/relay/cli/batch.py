@@ -75,11 +75,11 @@ def _check(event: bytes, number: int) -> None:
         raise click.UsageError(f"Line {number} is no JSON ({fault}): nothing was sent.") from fault
 
 
-def _requests(events: Sequence[bytes]) -> Iterator[list[bytes]]:
+def _requests(events: Sequence[bytes], *, max_bytes: int = MOST_BYTES) -> Iterator[list[bytes]]:
     request: list[bytes] = []
     size = 0
     for event in events:
-        if request and (len(request) == MOST_EVENTS or size + len(event) > MOST_BYTES):
+        if request and (len(request) == MOST_EVENTS or size + len(event) > max_bytes):
             yield request
             request, size = [], 0
         request.append(event)

@@ -50,13 +50,15 @@ def fault(check: str, text: str) -> Finding:
     return Finding(check, Level.FAULT, text)
 
 
-async def bounded(check: str, work: Coroutine[None, None, Findings], late: str) -> Findings:
+async def bounded(
+    check: str, work: Coroutine[None, None, Findings], late: str, *, within: float = CHECK_SECONDS
+) -> Findings:
     """What the check finds, or that it took too long, with `late` as what to do then. Where it needs what cannot be
     imported, that is the finding: of all commands, this one is to say so."""
     try:
-        async with asyncio.timeout(CHECK_SECONDS):
+        async with asyncio.timeout(within):
             return await work
     except ImportError as missing:
         return (fault(check, cannot_import(missing)),)
     except TimeoutError:
-        return (fault(check, f"no answer within {CHECK_SECONDS:g} s: {late}"),)
+        return (fault(check, f"no answer within {within:g} s: {late}"),)

@@ -101,25 +101,27 @@ def _there(folder: Path) -> Path:
     return next(each for each in (folder, *folder.parents) if each.exists())
 
 
-def examine_port(bind: Bind, setting: str, *, scheme: str = "http", needed: bool = True) -> Findings:
+def examine_port(
+    bind: Bind, setting: str, *, scheme: str = "http", needed: bool = True, within: float = PORT_SECONDS
+) -> Findings:
     """Whether a service could listen there, or Relay does already."""
     check = f"port {bind.port}"
     try:
         listen(bind, setting).close()
     except CannotRun as trouble:
         if isinstance(trouble.__cause__, OSError) and trouble.__cause__.errno == errno.EADDRINUSE:
-            return (_holder(check, bind, str(trouble), scheme, needed=needed),)
+            return (_holder(check, bind, str(trouble), scheme, needed=needed, within=within),)
         return (fault(check, str(trouble)),)
     return (ok(check, f"{bind} is free ({setting})"),)
 
 
-def _holder(check: str, bind: Bind, text: str, scheme: str, *, needed: bool) -> Finding:
+def _holder(check: str, bind: Bind, text: str, scheme: str, *, needed: bool, within: float) -> Finding:
     """Who holds a port cannot be known; whether it speaks like Relay can."""
     url = url_of(bind, scheme)
     try:
         answer = httpx.get(
             f"{url}/healthz",
-            timeout=PORT_SECONDS,
+            timeout=within,
             trust_env=False,
             verify=False,  # noqa: S501 - a look at who is there, which is told nothing
         )

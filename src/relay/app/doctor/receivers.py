@@ -48,7 +48,12 @@ async def _nobody() -> bool:
 
 
 async def examine_receivers(
-    database: Database, settings: Settings, endpoint: str | None, answers: Callable[[], Awaitable[bool]] = _nobody
+    database: Database,
+    settings: Settings,
+    endpoint: str | None,
+    answers: Callable[[], Awaitable[bool]] = _nobody,
+    *,
+    within: float = LOOK_SECONDS,
 ) -> Findings:
     """Look at the active endpoints, or at the one that is named, by name or id.
 
@@ -67,7 +72,7 @@ async def examine_receivers(
         return (_none(endpoint),)
     judged = found[:MOST]
     refused = await asyncio.to_thread(_refused, judged, settings) if _says_nothing(settings) and await answers() else ()
-    looked = await _look(tuple(each for each in judged if each not in refused), settings)
+    looked = await _look(tuple(each for each in judged if each not in refused), settings, within)
     left = (
         () if len(found) <= MOST else (warning("endpoints", f"only {MOST} were looked at: name others by --endpoint"),)
     )
@@ -109,12 +114,12 @@ def _id(text: str) -> UUID | None:
         return None
 
 
-async def _look(endpoints: tuple[Reachable, ...], settings: Settings) -> Findings:
+async def _look(endpoints: tuple[Reachable, ...], settings: Settings, within: float) -> Findings:
     limits = send_limits_of(settings)
     try:
         probe = Probe(
             policy=await asyncio.to_thread(policy_of, settings),
-            limits=replace(limits, connect_seconds=min(limits.connect_seconds, LOOK_SECONDS)),
+            limits=replace(limits, connect_seconds=min(limits.connect_seconds, within)),
             clock=time.monotonic,
             on_fault=tell_of_bug,
         )

@@ -45,9 +45,9 @@ async def examine_connections(database: Database, settings: Settings) -> Finding
     return (ok("connections", f"{ours}; {there}" if may else f"{ours}; none is connected now"),)
 
 
-async def examine_locks(database: Database) -> Findings:
+async def examine_locks(database: Database, *, held_seconds: float = HELD_SECONDS) -> Findings:
     """Who holds what statements of Relay wait for; nothing where none waits."""
-    holders = await Examination(database).holders(HELD_SECONDS)
+    holders = await Examination(database).holders(held_seconds)
     return tuple(_held(holder) for holder in holders)
 
 
