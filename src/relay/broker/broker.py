@@ -60,7 +60,14 @@ class Standing:
 
 class BrokerUnavailable(Exception):
     """The broker did not do what it was asked, now: it is away, does not answer, or refuses. The text says which, and
-    what to do where that is known; no credential is in it."""
+    what to do where that is known; no credential is in it.
+
+    `reason` identifies the cause. It is the server's error code, such as `READONLY`, or a lowercase name of Relay's.
+    """
+
+    def __init__(self, message: str, *, reason: str = "") -> None:
+        super().__init__(message)
+        self.reason = reason
 
 
 class Broker(Protocol):

@@ -83,24 +83,25 @@ def unavailable(error: Exception, *, shown: str, stream: str, bound: float) -> B
     """An error of the library or of the network, translated."""
     code = code_of(error)
     if isinstance(error, Unusable):
-        words = str(error)
+        reason, words = "unusable", str(error)
     elif code in _SAID:
-        words = _SAID[code].format(stream=stream)
+        reason, words = code, _SAID[code].format(stream=stream)
     elif isinstance(error, MasterNotFoundError):
-        words = _NO_PRIMARY
+        reason, words = "no_primary", _NO_PRIMARY
     elif isinstance(error, AuthenticationError):
-        words = _SAID["WRONGPASS"]
+        reason, words = "WRONGPASS", _SAID["WRONGPASS"]
     elif isinstance(error, (TimeoutError, SocketTimeout)):
-        words = f"did not answer within {bound:g} s{_PLAIN if shown.startswith('rediss') else ''}"
+        reason, words = "timeout", f"did not answer within {bound:g} s{_PLAIN if shown.startswith('rediss') else ''}"
     elif any(said in str(error) for said in _SAID_OF_THE_LAST):
-        words = _AT_THE_LAST.format(stream=stream)
+        reason, words = "last_id", _AT_THE_LAST.format(stream=stream)
     elif "unknown command" in str(error):  # with its arguments
-        words = _NO_SENTINEL if "sentinel" in str(error).lower() else _NO_STREAMS
+        asked_sentinel = "sentinel" in str(error).lower()
+        reason, words = ("no_sentinel", _NO_SENTINEL) if asked_sentinel else ("no_streams", _NO_STREAMS)
     elif isinstance(error, ResponseError):
-        words = f"refused: {_plain(error)}"
+        reason, words = "refused", f"refused: {_plain(error)}"
     else:
-        words = f"cannot be reached: {_plain(error) or type(error).__name__}"
-    return BrokerUnavailable(f"the broker at {shown} {words}")
+        reason, words = "unreachable", f"cannot be reached: {_plain(error) or type(error).__name__}"
+    return BrokerUnavailable(f"the broker at {shown} {words}", reason=reason)
 
 
 def _plain(error: Exception) -> str:

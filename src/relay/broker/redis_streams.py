@@ -52,8 +52,9 @@ class RedisStreams:
     Make it inside the loop it is to be used in. It connects when it is first asked something.
     """
 
-    def __init__(self, address: Address, *, consumer: str, emit: Listener) -> None:
+    def __init__(self, address: Address, *, consumer: str, emit: Listener, gone_seconds: float = GONE_SECONDS) -> None:
         self._address, self._consumer, self._emit = address, consumer, emit
+        self._gone_seconds = gone_seconds
         self._client = Client(address)
         self._answers_in = answer_seconds(address)
         self._claims_from = _START
@@ -130,7 +131,7 @@ class RedisStreams:
         return read_new(await self._client.ask("XREADGROUP", *of))
 
     async def _claim(self, idle_seconds: float, count: int) -> Entries:
-        stream, idle, gone = self._address.stream, round(idle_seconds * 1000), round(GONE_SECONDS * 1000)
+        stream, idle, gone = self._address.stream, round(idle_seconds * 1000), round(self._gone_seconds * 1000)
         claim = ("XAUTOCLAIM", stream, GROUP, self._consumer, idle, self._claims_from, "COUNT", count)
         amend, forget = ("EVAL", AMEND, 1, stream, GROUP), ("EVAL", FORGET, 1, stream, GROUP, gone, "")
         _amended, claimed, _forgotten = await self._client.ask_all((amend, claim, forget))

@@ -52,11 +52,16 @@ def _always() -> bool:
 
 @dataclass(frozen=True, slots=True)
 class ClaimTuning:
-    """`batch` rows at the most per claim, a lease of `lease_seconds`, a poll each `poll_seconds` when idle."""
+    """`batch` rows at the most per claim, a lease of `lease_seconds`, a poll each `poll_seconds` when idle.
+
+    After a claim that takes longer than `slow_seconds`, claims are narrow for at least `narrow_seconds`.
+    """
 
     batch: int
     lease_seconds: float
     poll_seconds: float
+    slow_seconds: float = SLOW_SECONDS
+    narrow_seconds: float = NARROW_SECONDS
 
 
 class Claimer:
@@ -183,8 +188,8 @@ class Claimer:
         now = self._ambient.monotonic()
         before, took = self._wide_took, now - asked_at
         self._wide_took = took
-        if took > SLOW_SECONDS + SLOW_SECONDS_PER_ROW * len(claim.deliveries):
-            self._narrow_until = now + max(NARROW_SECONDS, NARROW_FOR_EACH * min(took, before))
+        if took > self._tuning.slow_seconds + SLOW_SECONDS_PER_ROW * len(claim.deliveries):
+            self._narrow_until = now + max(self._tuning.narrow_seconds, NARROW_FOR_EACH * min(took, before))
 
     def _tell_closed(self, claim: Claim) -> None:
         for consumer, reason in claim.found_closed:

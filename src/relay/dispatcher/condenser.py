@@ -22,8 +22,11 @@ BATCH = 1000
 class Condenser:
     """Condenses for the whole installation; any number may run beside each other."""
 
-    def __init__(self, *, days: SignalDays, ambient: Ambient, emit: Listener) -> None:
+    def __init__(
+        self, *, days: SignalDays, ambient: Ambient, emit: Listener, days_every_seconds: float = DAYS_EVERY_SECONDS
+    ) -> None:
         self._days = days
+        self._days_every_seconds = days_every_seconds
         self._ambient = ambient
         self._emit = emit
 
@@ -35,6 +38,6 @@ class Condenser:
                 await self._days.condense()
                 while await self._days.forget(batch=BATCH) >= BATCH:
                     pass
-                due = self._ambient.monotonic() + DAYS_EVERY_SECONDS
+                due = self._ambient.monotonic() + self._days_every_seconds
             self._emit(LoopSucceeded(Loop.CONDENSER))
             await self._ambient.sleep(EVERY_SECONDS)

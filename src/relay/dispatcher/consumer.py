@@ -19,6 +19,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 from uuid import UUID
 
 from relay.broker import MESSAGE_DELIVERIES, Broker, BrokerUnavailable, Message
@@ -58,6 +59,18 @@ MOST_HELD = 2_000
 
 MOST_ASKED = 500
 """Deliveries that one claim is asked for."""
+
+
+@dataclass(frozen=True, slots=True)
+class ConsumerTuning:
+    """The intervals and limits of a consumer. Each is described at the constant that is its default."""
+
+    wait_seconds: float = WAIT_SECONDS
+    reclaim_every_seconds: float = RECLAIM_EVERY_SECONDS
+    reclaim_idle_seconds: float = RECLAIM_IDLE_SECONDS
+    again_seconds: float = AGAIN_SECONDS
+    let_go_seconds: float = LET_GO_SECONDS
+    most_held: int = MOST_HELD
 
 
 class Held:
@@ -129,7 +142,7 @@ class Held:
 class Consumer:
     """Consumes for one process. `silence_seconds` without a message call for a look of its own at what is due."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - all are keyword-only collaborators
         self,
         *,
         broker: Broker,
@@ -138,6 +151,7 @@ class Consumer:
         mode: Mode,
         alarm: Alarm,
         silence_seconds: float,
+        tuning: ConsumerTuning,
         ambient: Ambient,
         emit: Listener,
     ) -> None:
@@ -147,6 +161,7 @@ class Consumer:
         self._mode = mode
         self._alarm = alarm
         self._silence_seconds = silence_seconds
+        self._tuning = tuning
         self._ambient = ambient
         self._emit = emit
         self._held = Held()
@@ -175,7 +190,7 @@ class Consumer:
         messages, deliveries = self._held.give_up()
         try:
             with contextlib.suppress(BrokerUnavailable, TimeoutError):  # then it is reclaimed
-                async with asyncio.timeout(LET_GO_SECONDS):
+                async with asyncio.timeout(self._tuning.let_go_seconds):
                     if deliveries:
                         await self._broker.announce(batches(deliveries))
                     if messages:
@@ -244,14 +259,14 @@ class Consumer:
         if self._is_scarce and not (self._receiving is not None and self._receiving.done()):
             self._is_scarce, self._heard_at = False, now
             return
-        if now - self._reclaimed_at >= RECLAIM_EVERY_SECONDS:
+        if now - self._reclaimed_at >= self._tuning.reclaim_every_seconds:
             await self._reclaim(now)
         receiving = self._receive()
         await self._await_word(receiving, now)
         if receiving.done():
             messages, self._receiving = receiving.result(), None
             needless = self._held.take(messages)
-            self._held.let_go(MOST_HELD)
+            self._held.let_go(self._tuning.most_held)
             if needless:
                 await self._broker.acknowledge(needless)
             if messages:
@@ -260,10 +275,10 @@ class Consumer:
 
     async def _reclaim(self, now: float) -> None:
         """Take over what stalled."""
-        stalled = await self._broker.reclaim(idle_seconds=RECLAIM_IDLE_SECONDS, count=RECLAIM_MESSAGES)
+        stalled = await self._broker.reclaim(idle_seconds=self._tuning.reclaim_idle_seconds, count=RECLAIM_MESSAGES)
         needless = self._held.take(stalled)
-        is_full = len(self._held) >= MOST_HELD
-        self._held.let_go(MOST_HELD)
+        is_full = len(self._held) >= self._tuning.most_held
+        self._held.let_go(self._tuning.most_held)
         if needless:
             await self._broker.acknowledge(needless)
         if is_full or len(stalled) < RECLAIM_MESSAGES:  # else there are more, and the next read looks for them
@@ -293,7 +308,7 @@ class Consumer:
         """What to ask for: what was just read, and of what is left over that whose lane has room here."""
         asked = self._held.fresh()
         if now >= self._all_again_at:
-            self._all_again_at = now + AGAIN_SECONDS
+            self._all_again_at = now + self._tuning.again_seconds
             asked += [delivery for delivery, _ in self._held.left_over()]
         elif now >= self._again_at():
             lanes = self._flights.lanes
@@ -306,8 +321,8 @@ class Consumer:
         claim = await self._claimer.take(asked)
         done = self._held.settle(asked, dict(claim.left_over))
         # lanes that have little leave a batch of many shares unfilled
-        self._is_scarce = 2 * len(self._held) >= MOST_HELD and 2 * len(claim.deliveries) >= most
-        self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, AGAIN_SECONDS)
+        self._is_scarce = 2 * len(self._held) >= self._tuning.most_held and 2 * len(claim.deliveries) >= most
+        self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, self._tuning.again_seconds)
         if surplus := self._surplus.of(self._held.left_over(), asked_at):
             # before it is held no more: if it is not taken, it is left to whoever reclaims it
             await self._broker.announce(batches(surplus))
@@ -342,7 +357,9 @@ class Consumer:
         """The read that is under way."""
         if self._receiving is None:
             count = max(1, self._claimer.room // MESSAGE_DELIVERIES)
-            self._receiving = asyncio.ensure_future(self._broker.receive(count=count, wait_seconds=WAIT_SECONDS))
+            self._receiving = asyncio.ensure_future(
+                self._broker.receive(count=count, wait_seconds=self._tuning.wait_seconds)
+            )
         return self._receiving
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 from uuid import UUID
 
@@ -16,20 +16,20 @@ from relay.broker import Broker
 from relay.dispatcher.alarm import Alarm
 from relay.dispatcher.boarding import Boarding
 from relay.dispatcher.claimer import Claimer, ClaimTuning
-from relay.dispatcher.condenser import Condenser
-from relay.dispatcher.consumer import Consumer
+from relay.dispatcher.condenser import DAYS_EVERY_SECONDS, Condenser
+from relay.dispatcher.consumer import Consumer, ConsumerTuning
 from relay.dispatcher.directory import Directory
 from relay.dispatcher.flights import Flight, Flights
 from relay.dispatcher.heartbeat import Heartbeat
 from relay.dispatcher.launcher import Landing, Launcher
 from relay.dispatcher.maintainer import Maintainer
-from relay.dispatcher.mode import Mode
+from relay.dispatcher.mode import REST_SECONDS, Mode
 from relay.dispatcher.proof import Proofs
 from relay.dispatcher.pruner import Pruner
 from relay.dispatcher.publisher import Publisher, Publishing
 from relay.dispatcher.reaper import Reaper
 from relay.dispatcher.reconciler import Reconciler
-from relay.dispatcher.recorder import Recorder
+from relay.dispatcher.recorder import QUIET_SECONDS, Recorder
 from relay.dispatcher.reporter import Reporter
 from relay.dispatcher.supervisor import Body, supervise
 from relay.domain.ambient import Ambient
@@ -63,6 +63,9 @@ class Tuning:
     is sent before `quorum` machines have its event, for which a batch waits `quorum_seconds`. What is owed
     may take as long as `promises` says, and what is over is kept for `windows`. What was announced to a broker
     `sweep_seconds` ago is announced again.
+
+    An idle recorder reports that it is alive every `quiet_seconds`. Daily statistics are rolled up every
+    `condense_seconds`. A broker that failed is not used for at least `broker_rest_seconds`.
     """
 
     claim: ClaimTuning
@@ -75,6 +78,10 @@ class Tuning:
     quorum: int = 1
     quorum_seconds: float = 0.25
     sweep_seconds: float = 15.0
+    quiet_seconds: float = QUIET_SECONDS
+    condense_seconds: float = DAYS_EVERY_SECONDS
+    broker_rest_seconds: float = REST_SECONDS
+    consumer: ConsumerTuning = field(default_factory=ConsumerTuning)
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,7 +146,12 @@ class Dispatcher:
         self._alarm = Alarm(ambient.monotonic, also=announces)
         self._flights = Flights(limit=tuning.concurrency, ahead=tuning.claim.batch)
         self._recorder = Recorder(
-            queue=stores.queue, flights=self._flights, alarm=self._alarm, ambient=ambient, emit=emit
+            queue=stores.queue,
+            flights=self._flights,
+            alarm=self._alarm,
+            ambient=ambient,
+            emit=emit,
+            quiet_seconds=tuning.quiet_seconds,
         )
         self._launcher = Launcher(
             flights=self._flights,
@@ -163,7 +175,9 @@ class Dispatcher:
             ambient=ambient,
             emit=emit,
         )
-        self._mode = Mode(alarm=self._alarm, clock=ambient.monotonic, emit=emit)
+        self._mode = Mode(
+            alarm=self._alarm, clock=ambient.monotonic, emit=emit, shortest_rest=tuning.broker_rest_seconds
+        )
         self._brokered = None if fleet is None or announces is None else self._of_fleet(fleet, announces)
         self._background = self._loops(process)
         self._idle = asyncio.Event()
@@ -282,6 +296,7 @@ class Dispatcher:
             mode=self._mode,
             alarm=self._alarm,
             silence_seconds=self._tuning.sweep_seconds,
+            tuning=self._tuning.consumer,
             ambient=self._ambient,
             emit=self._emit,
         )
@@ -327,6 +342,9 @@ class Dispatcher:
             emit=emit,
         )
         reaper = Reaper(queue=self._stores.queue, alarm=self._alarm, ambient=ambient, emit=emit)
+        condenser = Condenser(
+            days=self._stores.signal_days, ambient=ambient, emit=emit, days_every_seconds=self._tuning.condense_seconds
+        )
         return {
             Loop.RECORDER: self._recorder.run,
             Loop.REAPER: reaper.run,
@@ -335,7 +353,7 @@ class Dispatcher:
             Loop.MAINTAINER: maintainer.run,
             Loop.PRUNER: pruner.run,
             Loop.REPORTER: reporter.run,
-            Loop.CONDENSER: Condenser(days=self._stores.signal_days, ambient=ambient, emit=emit).run,
+            Loop.CONDENSER: condenser.run,
         }
 
 

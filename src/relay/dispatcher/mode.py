@@ -21,7 +21,10 @@ one that serves."""
 class Mode:
     """The mode of one process. Until the broker has answered for the first time, deliveries are polled for."""
 
-    def __init__(self, *, alarm: Alarm, clock: Callable[[], float], emit: Listener) -> None:
+    def __init__(
+        self, *, alarm: Alarm, clock: Callable[[], float], emit: Listener, shortest_rest: float = REST_SECONDS
+    ) -> None:
+        self._shortest_rest = shortest_rest
         self._alarm = alarm
         self._clock = clock
         self._emit = emit
@@ -52,7 +55,8 @@ class Mode:
         if self._told is False:
             return
         has_served = self._told is None or self._clock() - self._changed_at >= STEADY_SECONDS
-        self._rest = REST_SECONDS if has_served else min(max(2 * self._rest, REST_SECONDS), LONGEST_REST_SECONDS)
+        shortest = self._shortest_rest
+        self._rest = shortest if has_served else min(max(2 * self._rest, shortest), LONGEST_REST_SECONDS)
         self._change(to=False)
 
     def served(self, loop: Loop) -> None:

@@ -55,6 +55,7 @@ class Publishing:
     sweep_seconds: float
     stands_down: bool = True
     most: int = MOST
+    standing_seconds: float = STANDING_SECONDS
 
 
 class Publisher:
@@ -189,7 +190,7 @@ class Publisher:
     async def _look_for_lost(self) -> None:
         """Have what was announced long ago announced again in the next round, and all of it if the broker is empty."""
         now = self._ambient.monotonic()
-        if not self._announced.size or now < self._stood_at + STANDING_SECONDS:
+        if not self._announced.size or now < self._stood_at + self._tuning.standing_seconds:
             return
         standing = await self._broker.standing()
         self._stood_at = now

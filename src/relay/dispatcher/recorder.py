@@ -110,8 +110,18 @@ class Return:
 class Recorder:
     """Records for one process."""
 
-    def __init__(self, *, queue: Queue, flights: Flights, alarm: Alarm, ambient: Ambient, emit: Listener) -> None:
+    def __init__(
+        self,
+        *,
+        queue: Queue,
+        flights: Flights,
+        alarm: Alarm,
+        ambient: Ambient,
+        emit: Listener,
+        quiet_seconds: float = QUIET_SECONDS,
+    ) -> None:
         self._queue = queue
+        self._quiet_seconds = quiet_seconds
         self._flights = flights
         self._alarm = alarm
         self._ambient = ambient
@@ -141,7 +151,7 @@ class Recorder:
         """Write until cancelled. Raises `StoreUnavailable`; nothing is lost by that."""
         while True:
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(QUIET_SECONDS):
+                async with asyncio.timeout(self._quiet_seconds):
                     await self._filled.wait()
             began = self._ambient.monotonic()
             # outcomes first: a hold must stand before deliveries of its lane are given back

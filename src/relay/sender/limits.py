@@ -41,6 +41,15 @@ class SendLimits:
     after `idle_seconds` without use or `lifetime_seconds` of age. `framing_bytes` are what an answer may have beside
     its body: its head, chunks' sizes and extensions, trailers, TLS; looked at twice a second, sooner where much comes.
     `ca_file` (PEM) replaces the system's authorities.
+
+    The sender checks its requests for silence every `sweep_seconds`. A check that is more than `stall_seconds` late
+    shows that this process stalled, so no timeout from that period is blamed on an endpoint.
+
+    One wake-up of the event loop serves sockets for at most `busy_seconds`. epoll is level-triggered, so it reports the
+    remaining sockets at the next wake-up, where they come before those that always have more to read.
+
+    libcurl remembers pinned addresses for `pinned_seconds`. It scans all of them after every request, so this is as
+    short as its clock reliably allows.
     """
 
     connect_seconds: float = 3.0
@@ -54,3 +63,7 @@ class SendLimits:
     lifetime_seconds: int = 600
     ca_file: Path | None = None
     resolver: ResolverLimits = field(default_factory=ResolverLimits)
+    sweep_seconds: float = 0.5
+    stall_seconds: float = 1.0
+    busy_seconds: float = 0.005
+    pinned_seconds: int = 2

@@ -31,13 +31,8 @@ from relay.sender.wire import Finished, OnFault, Wire
 
 Token = TypeVar("Token")
 
-SWEEP_SECONDS = 0.5
 LEAST_SECONDS = 0.05
 """A request that has less than this left when a place becomes free is not worth beginning."""
-
-STALL_SECONDS = 1.0
-"""How late the sweep may come before it shows that the loop had no turns. Time that this process lost is nobody's
-fault but its own: an answer may have been there all the while."""
 
 SILENT = (
     "nothing came and nothing was taken for {:g} s: RELAY_READ_TIMEOUT_SECS, or a longer timeout_seconds of the"
@@ -90,6 +85,7 @@ class HttpSender(Generic[Token]):
         self._wire = Wire(
             loop,
             connections=self._limits.connections,
+            busy_seconds=self._limits.busy_seconds,
             clock=self._clock,
             collected=self._collected,
             lively=self._look_at_lively,
@@ -345,7 +341,7 @@ class HttpSender(Generic[Token]):
 
     def _is_stalled(self, now: float) -> bool:
         """Whether the loop's turns have just come back after they were missing for long."""
-        return now - self._sweep_due > STALL_SECONDS
+        return now - self._sweep_due > self._limits.stall_seconds
 
     def _cut_short(self, transfer: Transfer[Token], error: ErrorClass, detail: str, now: float) -> None:
         self._end(transfer, transfer.cut_short(error, detail, now))
@@ -389,8 +385,8 @@ class HttpSender(Generic[Token]):
                 self._arm_sweep(self._clock())
 
     def _arm_sweep(self, now: float) -> None:
-        self._sweep_due = now + SWEEP_SECONDS
-        self._sweep_timer = self._loop.call_later(SWEEP_SECONDS, self._sweep)
+        self._sweep_due = now + self._limits.sweep_seconds
+        self._sweep_timer = self._loop.call_later(self._limits.sweep_seconds, self._sweep)
 
     def _excuse(self, now: float) -> None:
         """After a stall, in which the endpoints may have waited for us: silence is counted anew, and of what the other
@@ -400,7 +396,7 @@ class HttpSender(Generic[Token]):
             transfer.moved_at = now
 
     def _sweep_silent(self, now: float) -> None:
-        began_before = now - SWEEP_SECONDS
+        began_before = now - self._limits.sweep_seconds
         slow = [each for each in self._live.values() if (each.on_wire_at or now) < began_before]
         fds = [progress.socket_of(transfer.curl) for transfer in slow]
         shared = progress.shared(fds)

@@ -27,10 +27,6 @@ Token = TypeVar("Token")
 
 SWITCHING_PROTOCOLS = 101
 
-PINNED_SECONDS = 2
-"""How long libcurl remembers the addresses of a pin, which it is told before every request. It walks through all it
-remembers after every request, so this is kept as short as its clock allows for sure."""
-
 
 @dataclass(frozen=True, slots=True)
 class Setting:
@@ -262,7 +258,7 @@ class Transfer(Generic[Token]):
             (pycurl.HTTP_CONTENT_DECODING, 0),
             (pycurl.TCP_NODELAY, 1),
             (pycurl.TCP_KEEPALIVE, 1),
-            (pycurl.DNS_CACHE_TIMEOUT, PINNED_SECONDS),
+            (pycurl.DNS_CACHE_TIMEOUT, limits.pinned_seconds),
             (pycurl.MAXAGE_CONN, limits.idle_seconds),
             (pycurl.MAXLIFETIME_CONN, limits.lifetime_seconds),
             # a request waits for no other's connection, not even to learn whether it can be shared

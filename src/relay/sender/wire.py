@@ -21,9 +21,6 @@ import pycurl
 from relay.sender.progress import spoil
 
 EVENTS_PER_WAKE_UP = 512
-BUSY_SECONDS = 0.005
-"""How long one wake-up may go on. epoll is level-triggered, so what is left is reported at the next one. Sockets
-that always have more to read would be the only ones that are ever served, if they did not come last there."""
 
 TURNS_BETWEEN_LOOKS = 8
 """How often a request's socket is served before somebody looks whether it pours. Hardly any needs so many turns."""
@@ -62,12 +59,14 @@ class Wire:
         loop: asyncio.AbstractEventLoop,
         *,
         connections: int,
+        busy_seconds: float,
         clock: Callable[[], float],
         collected: Callable[[list[Finished]], None],
         lively: Callable[[set[int]], None],
         on_fault: OnFault,
     ) -> None:
         self._loop = loop
+        self._busy_seconds = busy_seconds
         self._clock = clock
         self._collected = collected
         self._lively = lively
@@ -145,7 +144,7 @@ class Wire:
         self._epoll.close()
 
     def _pump(self) -> None:
-        until = self._clock() + BUSY_SECONDS
+        until = self._clock() + self._busy_seconds
         ready = self._epoll.poll(0, EVENTS_PER_WAKE_UP)
         self._distrust_idle(ready)
         if self._left_over:
