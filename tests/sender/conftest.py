@@ -2,10 +2,12 @@
 
 import asyncio
 import contextlib
+import math
 import os
 import time
 from collections.abc import AsyncIterator, Callable, Mapping
 from dataclasses import dataclass, field, replace
+from ipaddress import ip_network
 from pathlib import Path
 
 import pytest
@@ -13,13 +15,27 @@ import uvloop
 
 from relay.domain.egress import EgressPolicy
 from relay.domain.sending import OutboundRequest, SendFacts
-from relay.sender import HttpSender, SendLimits
+from relay.sender import HttpSender, ResolverLimits, SendLimits
+from tests.support.scripted_dns import scripted_resolver
 
-DEADLINE_SECONDS = 30.0
+DEADLINE_SECONDS = 60.0
 DESCRIPTORS = Path("/proc/self/fd")
 
 OPEN = EgressPolicy(allow_private=True, require_https=False, allowed_ports=None)
 """Loopback, any port and plain http: what a development machine permits."""
+
+ONE_ADDRESS = EgressPolicy(require_https=False, allowed_ports=None, allow_cidrs=(ip_network("127.0.0.1/32"),))
+"""Allows 127.0.0.1 only, so that 127.0.0.2 can stand for a forbidden address."""
+
+PATIENT = SendLimits(
+    connect_seconds=30.0,
+    silence_seconds=30.0,
+    stall_seconds=math.inf,
+    resolver=ResolverLimits(answer_seconds=30.0, second_family_seconds=30.0, failure_seconds=60.0),
+)
+"""Limits that a busy machine does not reach. A test shortens only the limit that it is about."""
+
+SWEEP_SECONDS = 0.02
 
 
 def pytest_asyncio_loop_factories() -> Mapping[str, Callable[[], asyncio.AbstractEventLoop]]:
@@ -37,7 +53,7 @@ def resident_bytes() -> int:
 
 
 def request(
-    url: str, body: bytes = b"{}", *headers: tuple[str, str], seconds: float = 10.0, silence: float = 0.0
+    url: str, body: bytes = b"{}", *headers: tuple[str, str], seconds: float = 30.0, silence: float = 0.0
 ) -> OutboundRequest:
     return OutboundRequest(url, url, headers, body, seconds, silence)
 
@@ -51,6 +67,20 @@ class Sending:
     batches: list[int] = field(default_factory=list)
     faults: list[tuple[str, BaseException]] = field(default_factory=list)
     submitted: int = 0
+    skipped: float = 0.0
+
+    async def skip(self, seconds):
+        """Move the sender's clock forward between two of its sweeps, which must run every `SWEEP_SECONDS`."""
+        await asyncio.sleep(3 * SWEEP_SECONDS)
+        self.skipped += seconds
+        await asyncio.sleep(3 * SWEEP_SECONDS)
+
+    async def skip_until_done(self, future, step):
+        """Move the sender's clock forward in steps until the request ends, and return its result."""
+        async with asyncio.timeout(DEADLINE_SECONDS):
+            while not future.done():
+                await self.skip(step)
+        return future.result()
 
     def begin(self, *requests: OutboundRequest) -> "list[asyncio.Future[SendFacts]]":
         numbers = range(self.submitted, self.submitted + len(requests))
@@ -73,7 +103,7 @@ class Sending:
     async def send(self, one: OutboundRequest) -> SendFacts:
         return (await self.send_all(one))[0]
 
-    async def post(self, url: str, body: bytes = b"{}", *headers: tuple[str, str], seconds: float = 10.0) -> SendFacts:
+    async def post(self, url: str, body: bytes = b"{}", *headers: tuple[str, str], seconds: float = 30.0) -> SendFacts:
         return await self.send(request(url, body, *headers, seconds=seconds))
 
     def deliver(self, batch: list[tuple[int, SendFacts]]) -> None:
@@ -84,30 +114,30 @@ class Sending:
 
 @contextlib.asynccontextmanager
 async def sending(
-    *, policy: EgressPolicy = OPEN, limits: SendLimits | None = None, dns: str | None = None, close_within: float = 1.0
+    *, policy: EgressPolicy = OPEN, limits: SendLimits = PATIENT, dns: str | None = None, close_within: float = 1.0
 ) -> AsyncIterator[Sending]:
     """A sender for the length of the block; it must not have complained by its end."""
-    limits = limits or SendLimits()
     if dns is not None:
         limits = replace(limits, resolver=replace(limits.resolver, servers=(dns,)))
     here: Sending
-    sender: HttpSender[int] = HttpSender(
-        policy=policy,
-        limits=limits,
-        clock=time.monotonic,
-        deliver=lambda batch: here.deliver(batch),  # noqa: PLW0108 - `here` comes later
-        on_fault=lambda sentence, fault: here.faults.append((sentence, fault)),
-    )
-    here = Sending(sender)
-    await sender.start()
-    try:
-        yield here
-    finally:
-        await sender.close(close_within)
+    with scripted_resolver(limits) as scripted:
+        sender: HttpSender[int] = HttpSender(
+            policy=policy,
+            limits=scripted,
+            clock=lambda: time.monotonic() + here.skipped,
+            deliver=lambda batch: here.deliver(batch),  # noqa: PLW0108 - `here` comes later
+            on_fault=lambda sentence, fault: here.faults.append((sentence, fault)),
+        )
+        here = Sending(sender)
+        await sender.start()
+        try:
+            yield here
+        finally:
+            await sender.close(close_within)
     assert here.faults == []
 
 
 @pytest.fixture
 def quick() -> SendLimits:
-    """Limits short enough to wait for, and longer than anything takes on a busy machine."""
-    return SendLimits(silence_seconds=2.0)
+    """Limits under which a silent endpoint times out quickly."""
+    return replace(PATIENT, silence_seconds=0.2, sweep_seconds=SWEEP_SECONDS)

@@ -52,9 +52,9 @@ async def main(certificate: str, key: str) -> None:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(certificate, key)
     servers = {
-        "plain": await asyncio.start_server(serve, "0.0.0.0", 0, backlog=1024),
-        "tls": await asyncio.start_server(serve, "0.0.0.0", 0, backlog=1024, ssl=context),
-        "mute": await asyncio.start_server(say_nothing, "0.0.0.0", 0, backlog=1024),
+        "plain": await asyncio.start_server(serve, "127.0.0.1", 0, backlog=1024),
+        "tls": await asyncio.start_server(serve, "127.0.0.1", 0, backlog=1024, ssl=context),
+        "mute": await asyncio.start_server(say_nothing, "127.0.0.1", 0, backlog=1024),
     }
     print(json.dumps({name: each.sockets[0].getsockname()[1] for name, each in servers.items()}), flush=True)  # noqa: T201 - how a process tells
     await asyncio.to_thread(sys.stdin.read)

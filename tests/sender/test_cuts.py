@@ -7,10 +7,9 @@ from pathlib import Path
 import pytest
 
 from relay.domain.sending import ErrorClass, SendFacts
-from relay.sender import SendLimits
 from relay.sender.wire import Wire
 from tests.sender.authority import Authority
-from tests.sender.conftest import request, sending
+from tests.sender.conftest import PATIENT, request, sending
 from tests.sender.test_bounds import only_descriptors
 from tests.support.scripted_dns import Records, ScriptedDns
 from tests.support.scripted_server import Peer, ScriptedServer, never_accepting
@@ -30,15 +29,11 @@ def silent(peer: Peer) -> None:
         pass
 
 
-def reading_nothing(peer: Peer) -> None:
-    peer.pause(20)
-
-
 def answering_once(peer: Peer) -> None:
     peer.read_request()
     peer.answer()
     peer.read_request()
-    peer.pause(20)
+    peer.pause(60)
 
 
 def fate(facts: SendFacts) -> tuple[int | None, ErrorClass | None]:
@@ -64,23 +59,30 @@ async def test_a_request_on_a_kept_connection_is_cut_short_when_the_sender_close
 
 
 async def test_a_request_that_is_still_being_written_is_cut_short_when_the_sender_closes() -> None:
-    with ScriptedServer(reading_nothing, receive_buffer=4096) as server:
+    began = []
+
+    def reading_one_byte(peer):
+        began.append(peer.socket.recv(1))
+        peer.server.note()
+        peer.pause(60)
+
+    with ScriptedServer(reading_one_byte, receive_buffer=4096) as server:
         async with sending(close_within=AT_ONCE) as sender:
             (future,) = sender.begin(request(server.url(), LARGE))
-            await server.saw(lambda: server.connections == 1)
+            await server.saw(lambda: bool(began))
     assert fate(future.result()) == (None, ErrorClass.CUT_SHORT)
 
 
 async def test_over_tls_too_what_is_still_being_written_is_cut_short(tmp_path: Path) -> None:
     authority = Authority()
-    limits = SendLimits(ca_file=authority.bundle(tmp_path))
+    limits = replace(PATIENT, ca_file=authority.bundle(tmp_path))
     began: list[int] = []
 
     def reading_a_little(peer: Peer) -> None:
         peer.socket.recv(1)
         began.append(peer.number)
         peer.server.note()
-        peer.pause(20)
+        peer.pause(60)
 
     context = authority.issue(NAME).context()
     with ScriptedServer(reading_a_little, tls=context, receive_buffer=4096) as server, ScriptedDns(here) as dns:
@@ -98,7 +100,7 @@ async def test_a_connection_that_is_still_being_made_carried_nothing_when_the_se
 
 
 async def test_a_handshake_that_is_under_way_carried_nothing_when_the_sender_closes(tmp_path: Path) -> None:
-    limits = SendLimits(ca_file=Authority().bundle(tmp_path))
+    limits = replace(PATIENT, ca_file=Authority().bundle(tmp_path))
     greeted: list[bytes] = []
 
     def hanging(peer: Peer) -> None:
@@ -114,7 +116,7 @@ async def test_a_handshake_that_is_under_way_carried_nothing_when_the_sender_clo
 
 
 async def test_a_request_that_waits_for_a_place_carried_nothing_when_the_sender_closes() -> None:
-    limits = replace(SendLimits(), connections=1)
+    limits = replace(PATIENT, connections=1)
     with ScriptedServer(silent) as server:
         async with sending(limits=limits, close_within=AT_ONCE) as sender:
             futures = sender.begin(*[request(server.url()) for _ in range(2)])
@@ -145,10 +147,10 @@ async def test_time_lost_in_the_queue_hands_back_no_request_that_was_sent_after_
         else:
             peer.wait_for_close()
 
-    limits = replace(SendLimits(), connections=1)
+    limits = replace(PATIENT, connections=1)
     with ScriptedServer(script) as server:
         async with sending(limits=limits) as sender:
-            first, second = await sender.send_all(*[request(server.url(), seconds=3.0) for _ in range(2)])
+            first, second = await sender.send_all(request(server.url()), request(server.url(), seconds=3.0))
             assert len(server.requests) == 2
     assert (fate(first), fate(second)) == ((200, None), (None, ErrorClass.CUT_SHORT))
 
@@ -159,7 +161,7 @@ async def test_trouble_after_a_kept_connection_died_hands_back_no_request_that_w
         peer.answer()
         peer.read_request()
         peer.socket.shutdown(socket.SHUT_RDWR)
-        peer.pause(20)  # its descriptor stays taken
+        peer.pause(60)  # its descriptor stays taken
 
     with ScriptedServer(script) as server:
         async with sending() as sender:

@@ -62,7 +62,7 @@ async def test_a_url_that_the_policy_cannot_read_is_refused_without_repeating_it
 async def test_the_environment_brings_no_proxy_and_no_credentials(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    """C42; with a real process: `test_environment_of_sending`."""
+    """For the same with a real process, see `test_environment_of_sending`."""
     (tmp_path / ".netrc").write_text("default login someone password hush\n")
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.setenv("NETRC", str(tmp_path / ".netrc"))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import threading
 import time
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -16,7 +17,7 @@ from relay.sender.resolver import Resolver
 from relay.sender.route import Routes
 from relay.sender.transfer import Transfer
 from relay.sender.wire import Wire
-from tests.sender.conftest import OPEN, open_descriptors, request, sending
+from tests.sender.conftest import OPEN, PATIENT, open_descriptors, request, sending
 from tests.support.installation import eventually
 from tests.support.scripted_server import Peer, ScriptedServer
 
@@ -74,7 +75,7 @@ async def test_a_bug_after_the_facts_were_made_costs_no_facts_and_no_place(
     monkeypatch: pytest.MonkeyPatch, owner: type, name: str
 ) -> None:
     once(monkeypatch, owner, name)
-    limits = SendLimits(connections=2, connections_per_host=2)
+    limits = replace(PATIENT, connections=2, connections_per_host=2)
     with ScriptedServer(answering) as server:
         async with sending(limits=limits) as here:
             facts = await here.send_all(*[request(server.url()) for _ in range(10)])
@@ -138,7 +139,7 @@ async def test_a_sender_that_could_not_start_holds_nothing(
     monkeypatch: pytest.MonkeyPatch, ca_file: Path | None, fault: type[Exception]
 ) -> None:
     once(monkeypatch, Resolver, "__init__")
-    limits = SendLimits(ca_file=ca_file)
+    limits = replace(PATIENT, ca_file=ca_file)
     gc.collect()
     descriptors, threads = open_descriptors(), threading.active_count()
     sender: HttpSender[int] = HttpSender(policy=OPEN, limits=limits, clock=time.monotonic, deliver=lambda _: None)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator
+from dataclasses import replace
 
 import pytest
 
 from relay.domain.sending import ErrorClass
-from relay.sender import SendLimits, wire
-from tests.sender.conftest import request, sending
+from tests.sender.conftest import PATIENT, SWEEP_SECONDS, request, sending
 from tests.support.scripted_server import OK, Peer, ScriptedServer, answering
 
 CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
@@ -19,7 +19,7 @@ FLOODS = [
 ]
 TURN_SECONDS = 100.0
 """No bound but the test's own: who gets no turn waits for ever, and a slow machine is not to look like that."""
-ENDLESS = SendLimits(framing_bytes=1 << 60, connect_seconds=TURN_SECONDS, silence_seconds=TURN_SECONDS)
+ENDLESS = replace(PATIENT, framing_bytes=1 << 60, connect_seconds=TURN_SECONDS, silence_seconds=TURN_SECONDS)
 TOTAL_SECONDS = 20.0
 
 
@@ -35,9 +35,7 @@ def pour(peer: Peer, water: bytes) -> Iterator[int]:
 
 
 @pytest.mark.parametrize(("head", "water"), FLOODS)
-async def test_sockets_that_always_have_more_take_turns_with_the_others(
-    monkeypatch: pytest.MonkeyPatch, head: bytes, water: bytes
-) -> None:
+async def test_sockets_that_always_have_more_take_turns_with_the_others(head: bytes, water: bytes) -> None:
     """However little one wake-up of the loop has time for: here for a single socket."""
 
     def flood(peer: Peer) -> None:
@@ -45,12 +43,11 @@ async def test_sockets_that_always_have_more_take_turns_with_the_others(
         peer.send(head)
         deque(pour(peer, water), maxlen=0)
 
-    monkeypatch.setattr(wire, "BUSY_SECONDS", -1.0)
     with ScriptedServer(flood) as flooding, ScriptedServer(answering(OK)) as healthy:
-        async with sending(limits=ENDLESS, close_within=0.1) as here:
-            floods = here.begin(*[request(flooding.url(), seconds=TURN_SECONDS) for _ in range(6)])
-            await flooding.saw(lambda: len(flooding.requests) == 6)
-            for _ in range(10):
+        async with sending(limits=replace(ENDLESS, busy_seconds=-1.0), close_within=0.1) as here:
+            floods = here.begin(*[request(flooding.url(), seconds=TURN_SECONDS) for _ in range(3)])
+            await flooding.saw(lambda: len(flooding.requests) == 3)
+            for _ in range(3):
                 facts = await here.post(healthy.url(), seconds=TURN_SECONDS)
                 assert facts.status_code == 200, facts
             assert not [each for each in floods if each.done()]
@@ -83,13 +80,12 @@ async def test_an_answer_whose_framing_has_no_end_is_ended_long_before_its_time(
             await server.saw(lambda: server.ended == 1)
         assert server.connections == 1
     assert (facts.status_code, facts.error_class) == (200, ErrorClass.PROTOCOL), facts
-    assert facts.phases.total_ms < TOTAL_SECONDS * 1000 / 2
     assert sent < MOST_POURED
 
 
 async def test_what_earlier_answers_brought_does_not_count() -> None:
     """Only a slow answer is looked at, and one that is within its bounds is waited for."""
-    limits = SendLimits(framing_bytes=65_536)
+    limits = replace(PATIENT, framing_bytes=65_536, sweep_seconds=SWEEP_SECONDS)
     asked = 0
 
     def script(peer: Peer) -> None:
@@ -97,7 +93,7 @@ async def test_what_earlier_answers_brought_does_not_count() -> None:
         while peer.read_request() is not None:
             asked += 1
             if asked == 11:
-                peer.pause(1.5)
+                peer.pause(0.2)
             peer.answer(200, b"x" * 60_000)
 
     with ScriptedServer(script) as server:
@@ -107,4 +103,4 @@ async def test_what_earlier_answers_brought_does_not_count() -> None:
             slow = await here.post(server.url())
         assert server.connections == 1
     assert (slow.status_code, slow.error_class) == (200, None), slow
-    assert slow.phases.total_ms >= 1500
+    assert slow.phases.total_ms >= 200

@@ -1,4 +1,4 @@
-"""One url, one host: what Relay reads in a url, every other reader sees too, and libcurl asks for and dials (C45)."""
+"""One url, one host: what Relay reads in a url, every other reader sees too, and libcurl asks for and dials."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from relay.domain.egress import EgressPolicy
 from relay.domain.sending import ErrorClass
 from relay.domain.target import DEFAULT_PORTS, Target, read_target
 from tests.sender.conftest import OPEN, request, sending
+from tests.support.forbidden import refuse_sockets
 from tests.support.odd_urls import REFUSED, TAKEN
 from tests.support.scripted_dns import Records, ScriptedDns
 from tests.support.scripted_server import OK, ScriptedServer, answering
@@ -87,7 +88,8 @@ async def test_libcurl_asks_for_the_host_that_was_judged_and_dials_its_address()
     assert len(server.requests) == len(named) > 20
 
 
-async def test_a_url_that_is_refused_is_neither_looked_up_nor_dialled() -> None:
+async def test_a_url_that_is_refused_is_neither_looked_up_nor_dialled(monkeypatch) -> None:
+    sockets = refuse_sockets(monkeypatch)
     asked: list[str] = []
 
     def zone(name: str, _asked: int) -> Records:
@@ -99,4 +101,4 @@ async def test_a_url_that_is_refused_is_neither_looked_up_nor_dialled() -> None:
             async with sending(policy=policy, dns=dns.address) as here:
                 facts = await here.send_all(*[request(url) for url in REFUSED])
             assert {each.error_class for each in facts} == {ErrorClass.REFUSED_URL}
-    assert asked == []
+    assert asked == sockets == []

@@ -1,6 +1,7 @@
 """The pure parts: reading heads, writing header lines, and what libcurl's errors mean."""
 
 import errno
+import string
 
 import pycurl
 import pytest
@@ -67,7 +68,9 @@ def test_two_lengths_are_noticed_in_any_spelling(head: list[bytes], *, both: boo
 @given(
     st.lists(
         st.tuples(
-            st.from_regex(r"X-[A-Za-z0-9!#$%&'*+.^_`|~-]{1,20}", fullmatch=True),
+            st.text(string.ascii_letters + string.digits + "!#$%&'*+.^_`|~-", min_size=1, max_size=20).map(
+                "X-{}".format
+            ),
             st.text(st.characters(min_codepoint=32, max_codepoint=126), max_size=40),
         ),
         max_size=10,

@@ -1,11 +1,13 @@
 """What goes out: exactly the request that was handed over, and nothing from anywhere else."""
 
 import asyncio
+import threading
+from dataclasses import replace
 
 import pytest
 
 from relay.domain.sending import ErrorClass
-from tests.sender.conftest import request, sending
+from tests.sender.conftest import PATIENT, request, sending
 from tests.support.scripted_server import OK, ScriptedServer, answering
 
 
@@ -47,7 +49,7 @@ async def test_an_empty_header_value_is_sent() -> None:
 
 
 async def test_no_header_is_sent_that_was_not_given_but_those_of_the_frame() -> None:
-    """C05: those of the frame stand there once."""
+    """Those of the frame stand there once."""
     with ScriptedServer(answering(OK)) as server:
         async with sending() as here:
             await here.post(server.url(), b"x" * 2_000_000)
@@ -78,9 +80,9 @@ async def test_a_header_value_that_breaks_its_line_is_never_sent(value: str) -> 
 async def test_a_header_that_would_change_the_frame_is_never_sent(name: str) -> None:
     with ScriptedServer(answering(OK)) as server:
         async with sending() as here:
-            facts = await here.post(server.url(), b"{}", (name, "v"))
+            facts = await here.post(server.url(), b"{}", (name, "private-value"))
     assert facts.error_class is ErrorClass.REFUSED_URL
-    assert "v" not in facts.detail.removeprefix("the request cannot be sent: ").split()
+    assert "private-value" not in facts.detail
     assert server.connections == 0
 
 
@@ -97,10 +99,18 @@ async def test_one_connection_serves_one_request_after_the_other() -> None:
 
 
 async def test_many_results_come_back_in_few_batches() -> None:
-    with ScriptedServer(answering(OK)) as server:
-        async with sending() as here:
-            for _ in range(5):
-                results = await here.send_all(*[request(server.url(), b"%d" % n) for n in range(100)])
-                assert {facts.status_code for facts in results} == {200}
-            assert sum(here.batches) == 500
-    assert len(here.batches) < 250
+    go = threading.Event()
+
+    def script(peer):
+        peer.read_request()
+        assert go.wait(30)
+        peer.send(OK)
+
+    with ScriptedServer(script) as server:
+        async with sending(limits=replace(PATIENT, busy_seconds=60.0)) as here:
+            futures = here.begin(*[request(server.url()) for _ in range(20)])
+            await server.saw(lambda: len(server.requests) == 20)
+            go.set()
+            server.wait_until(lambda: server.ended == 20)  # Block the loop until every response is waiting.
+            assert {facts.status_code for facts in await asyncio.gather(*futures)} == {200}
+    assert here.batches == [20]

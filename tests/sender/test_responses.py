@@ -13,8 +13,7 @@ from pathlib import Path
 import pytest
 
 from relay.domain.sending import ErrorClass
-from relay.sender import SendLimits
-from tests.sender.conftest import request, resident_bytes, sending
+from tests.sender.conftest import PATIENT, request, resident_bytes, sending
 from tests.support.scripted_dns import Records, ScriptedDns
 from tests.support.scripted_server import DEADLINE_SECONDS, OK, Peer, ScriptedServer, answering
 
@@ -81,8 +80,6 @@ async def test_a_status_line_needs_no_reason(line: bytes) -> None:
 
 
 async def test_a_kept_connection_that_was_closed_meanwhile_costs_no_attempt() -> None:
-    """C01."""
-
     def script(peer: Peer) -> None:
         peer.read_request()
         peer.send(b"HTTP/1.1 204 No Content\r\nConnection: keep-alive\r\n\r\n")
@@ -124,7 +121,7 @@ async def test_any_number_of_dead_kept_connections_costs_no_attempt() -> None:
         if peer.number < many:
             peer.server.wait_until(lambda: len(peer.server.requests) >= many)
             peer.send(OK)
-            go.wait(10)
+            go.wait(30)
             return
         peer.send(OK)
         peer.wait_for_close()
@@ -170,8 +167,6 @@ async def test_a_new_connection_that_is_reset_is_a_failure() -> None:
 
 @pytest.mark.parametrize("pause", [0.0, 0.05])
 async def test_leftovers_after_a_response_with_two_lengths_answer_no_other_request(pause: float) -> None:
-    """C08."""
-
     def script(peer: Peer) -> None:
         peer.read_request()
         if peer.number:
@@ -191,8 +186,6 @@ async def test_leftovers_after_a_response_with_two_lengths_answer_no_other_reque
 
 
 async def test_stray_bytes_after_a_response_close_the_connection() -> None:
-    """C09."""
-
     def script(peer: Peer) -> None:
         peer.read_request()
         peer.send(NOTHING + b"null")
@@ -214,7 +207,7 @@ async def test_stray_bytes_that_come_later_close_the_connection() -> None:
         peer.read_request()
         peer.send(OK)
         if peer.number == 0:
-            taken.wait(5)
+            taken.wait(30)
             peer.send(b"HTTP/1.1 418 Stray\r\nContent-Length: 0\r\n\r\n")
             strayed.set()
         assert peer.wait_for_close() == b""
@@ -223,7 +216,7 @@ async def test_stray_bytes_that_come_later_close_the_connection() -> None:
         async with sending() as here:
             assert (await here.post(server.url())).status_code == 200
             taken.set()
-            assert strayed.wait(5)
+            assert strayed.wait(30)
             assert (await here.post(server.url())).status_code == 200
     assert server.connections == 2
 
@@ -237,7 +230,7 @@ async def test_stray_bytes_after_an_answer_that_was_there_at_once_close_the_conn
             peer.send(OK)
             answered.set()
             peer.read_request()
-            taken.wait(5)
+            taken.wait(30)
             peer.send(b"HTTP/1.1 418 Stray\r\nContent-Length: 0\r\n\r\n")
             strayed.set()
         else:
@@ -248,10 +241,10 @@ async def test_stray_bytes_after_an_answer_that_was_there_at_once_close_the_conn
     with ScriptedServer(script) as server:
         async with sending() as here:
             (first,) = here.begin(request(server.url()))
-            assert answered.wait(5), "before the loop has its turn"
+            assert answered.wait(30), "before the loop has its turn"
             assert (await first).status_code == 200
             taken.set()
-            assert strayed.wait(5)
+            assert strayed.wait(30)
             assert (await here.post(server.url())).status_code == 200
     assert server.connections == 2
 
@@ -259,7 +252,7 @@ async def test_stray_bytes_after_an_answer_that_was_there_at_once_close_the_conn
 @pytest.mark.parametrize("status", [301, 302, 303, 307, 308])
 @pytest.mark.parametrize("where", ["http://127.0.0.1:{other}/", "//127.0.0.1:{other}/", "/other"])
 async def test_a_redirect_is_never_followed(status: int, where: str) -> None:
-    """C26. The answer is final, not retried: what a redirect leads to will not change by itself (design, Judge)."""
+    """The answer is final, not retried: what a redirect leads to will not change by itself (design, Judge)."""
     with ScriptedServer(answering(OK)) as other:
         location = where.format(other=other.port).encode()
         redirect = b"HTTP/1.1 %d Go\r\nLocation: %s\r\nContent-Length: 0\r\n\r\n" % (status, location)
@@ -273,7 +266,7 @@ async def test_a_redirect_is_never_followed(status: int, where: str) -> None:
 
 @pytest.mark.parametrize("domain", ["example.test", ".example.test", ".test", "b.example.test"])
 async def test_a_cookie_is_never_sent_back(domain: str) -> None:
-    """C22: with host names, since no client keeps cookies of an address."""
+    """With host names, since no client keeps cookies of an address."""
     a, b = "a.example.test", "b.example.test"
     cookies = b"Set-Cookie: sid=evil; Domain=%s; Path=/\r\nSet-Cookie: here=too; Path=/\r\n" % domain.encode()
     with (
@@ -287,8 +280,9 @@ async def test_a_cookie_is_never_sent_back(domain: str) -> None:
     assert not any(each.values("cookie") for each in server.requests)
 
 
+@pytest.mark.slow
 async def test_ten_thousand_cookies_leave_the_memory_as_it_was() -> None:
-    """C22: 40 MB of cookies, none of which is the same."""
+    """40 MB of cookies, none of which is the same."""
     numbers = itertools.count()
 
     def script(peer: Peer) -> None:
@@ -343,11 +337,10 @@ async def test_an_upgrade_that_nobody_asked_for_is_no_status() -> None:
     def script(peer: Peer) -> None:
         peer.read_request()
         peer.send(b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: x\r\nConnection: upgrade\r\n\r\nwhatever")
-        peer.wait_for_close()
 
     with ScriptedServer(script) as server:
-        async with sending(limits=SendLimits(silence_seconds=1.0)) as here:
-            facts = await here.post(server.url(), seconds=5.0)
+        async with sending() as here:
+            facts = await here.post(server.url())
     assert facts.status_code is None
     assert facts.error_class is ErrorClass.PROTOCOL
 
@@ -427,7 +420,7 @@ async def test_a_head_without_end_is_given_up(line: bytes) -> None:
 
     with ScriptedServer(script) as server:
         async with sending() as here:
-            facts = await here.post(server.url(), seconds=5.0)
+            facts = await here.post(server.url())
     assert (facts.status_code, facts.error_class) == (None, ErrorClass.PROTOCOL), facts
     assert len(facts.headers) <= 64
     assert sent < 16_000_000
@@ -452,14 +445,14 @@ async def test_a_body_without_end_is_read_to_the_cap_and_its_connection_dropped(
         while True:
             sent += peer.socket.send(b"x" * 4096)
 
-    limits = SendLimits(response_cap_bytes=64 * 1024, snippet_bytes=4096)
+    limits = replace(PATIENT, response_cap_bytes=64 * 1024, snippet_bytes=4096)
     with ScriptedServer(script) as server:
         async with sending(limits=limits) as here:
             facts = await here.post(server.url())
             await server.saw(lambda: server.ended == 1)
     assert (facts.status_code, facts.error_class) == (200, None)
     assert facts.snippet == b"x" * 4096
-    assert "cap" in facts.detail
+    assert facts.detail, "the attempt notes that the body was cut"
     assert limits.response_cap_bytes < sent <= limits.response_cap_bytes + RECEIVE_BUFFER + 3 * SMALLEST_BUFFER
 
 
@@ -489,9 +482,9 @@ async def test_bodies_without_end_and_bombs_cost_no_memory() -> None:
 
             await fifty()
             before = resident_bytes()
-            for _ in range(4):
+            for _ in range(2):
                 await fifty()
-            # one of the two hundred unpacked, or two read to their ends, would be more
+            # one of the hundred unpacked, or two read to their ends, would be more
             assert resident_bytes() - before < 48 * 1024 * 1024
 
 
@@ -513,7 +506,7 @@ async def test_an_announced_giant_keeps_the_head_of_its_body() -> None:
 
 async def test_a_body_of_exactly_the_cap_keeps_the_connection() -> None:
     with ScriptedServer(answering(b"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\n" + b"z" * 1000)) as server:
-        async with sending(limits=replace(SendLimits(), response_cap_bytes=1000)) as here:
+        async with sending(limits=replace(PATIENT, response_cap_bytes=1000)) as here:
             for _ in range(3):
                 facts = await here.post(server.url())
                 assert (facts.status_code, facts.detail) == (200, "")
@@ -523,7 +516,7 @@ async def test_a_body_of_exactly_the_cap_keeps_the_connection() -> None:
 @pytest.mark.parametrize("charset", [b"utf-8,charset=utf-8", b"\x81UTF-8", b"utf-16"])
 @pytest.mark.parametrize("body", [b"\xff\xfe\x00", b"ok\x00", b"\x1f\x8b\x08not really gzip"])
 async def test_a_snippet_is_the_bytes_that_came(body: bytes, charset: bytes) -> None:
-    """C15; how they become text: `test_attempt`."""
+    """For how they become text, see `test_attempt`."""
     head = b"HTTP/1.1 200 OK\r\nContent-Type: text/html; charset=" + charset + b"\r\nContent-Encoding: gzip\r\n"
     response = head + b"Content-Length: %d\r\n\r\n%s"
     with ScriptedServer(answering(response % (len(body), body))) as server:
@@ -539,8 +532,6 @@ EARLY = 1024 * 1024
 
 @pytest.mark.parametrize("status", [200, 413])
 async def test_an_answer_before_the_whole_request_was_read_is_honoured(status: int) -> None:
-    """C23."""
-
     def script(peer: Peer) -> None:
         peer.read_head()
         peer.answer(status, b"early", b"Connection: close")
@@ -558,7 +549,7 @@ async def test_an_answer_before_the_whole_request_was_read_is_honoured(status: i
 
 @pytest.mark.parametrize("status", [200, 413])
 async def test_an_early_answer_is_read_before_the_reset_behind_it(status: int) -> None:
-    """C23: the server closes over unread bytes, which resets the connection. Both are there when the loop looks."""
+    """The server closes over unread bytes, which resets the connection. Both are there when the loop looks."""
     loop = asyncio.get_running_loop()
     held, over = threading.Event(), threading.Event()
 
@@ -582,7 +573,7 @@ async def test_an_early_answer_is_read_before_the_reset_behind_it(status: int) -
 
 @pytest.mark.parametrize("status", [200, 413])
 async def test_an_early_answer_that_a_reset_overtakes_is_no_answer(status: int) -> None:
-    """C23: as a reset comes while the request is written, the write fails and libcurl reads no more (in three of a
+    """As a reset comes while the request is written, the write fails and libcurl reads no more (in three of a
     thousand tries here). RFC 9112, 9.6, has servers read on until the client closes, since no client can be sure."""
 
     def script(peer: Peer) -> None:

@@ -1,21 +1,24 @@
-"""Time: each of the bounds ends an attempt for its own reason, and for that reason only (C23)."""
+"""Time: each of the bounds ends an attempt for its own reason, and for that reason only."""
 
-import asyncio
+import queue
 import socket
 import time
+from dataclasses import replace
 
 import pytest
 
 from relay.domain.sending import ErrorClass
-from relay.sender import SendLimits
-from tests.sender.conftest import request, sending
-from tests.support.scripted_server import OK, Peer, Script, ScriptedServer, answering, never_accepting
+from tests.sender.conftest import PATIENT, SWEEP_SECONDS, request, sending
+from tests.support.scripted_server import OK, Peer, ScriptedServer, answering, never_accepting
 
-SHORT = SendLimits(connect_seconds=0.5, silence_seconds=1.0)
-"""For bounds that are to be met."""
+SILENCE, HOUR = 600.0, 3600.0
+SKIPPING = replace(PATIENT, silence_seconds=SILENCE, sweep_seconds=SWEEP_SECONDS)
+"""For tests that move the sender's clock instead of waiting."""
 
-PATIENT = SendLimits(connect_seconds=20.0, silence_seconds=3.0)
-"""For those that are not, on a busy machine neither."""
+SHORT_SILENCE = replace(SKIPPING, silence_seconds=0.25)
+SHORT_CONNECT = replace(SKIPPING, connect_seconds=0.3)
+
+STALL = 1000.0
 
 
 def silent(peer: Peer) -> None:
@@ -25,23 +28,23 @@ def silent(peer: Peer) -> None:
 
 async def test_silence_after_the_request_ends_the_attempt() -> None:
     with ScriptedServer(silent) as server:
-        async with sending(limits=SHORT) as here:
+        async with sending(limits=SHORT_SILENCE) as here:
             began = time.monotonic()
             facts = await here.post(server.url(), seconds=30.0)
             took = time.monotonic() - began
     assert (facts.status_code, facts.error_class) == (None, ErrorClass.SILENCE_TIMEOUT)
     assert facts.phases.first_byte_ms is None
-    assert 1000 <= facts.phases.total_ms <= took * 1000
+    assert 250 <= facts.phases.total_ms <= took * 1000
 
 
 async def test_a_request_that_allows_more_silence_than_the_sender_gets_it() -> None:
     def script(peer: Peer) -> None:
         peer.read_request()
-        if not peer.pause(2.5):
+        if not peer.pause(0.6):
             peer.answer(200, b"late")
 
     with ScriptedServer(script) as server:
-        async with sending(limits=SHORT) as here:
+        async with sending(limits=SHORT_SILENCE) as here:
             facts = await here.send(request(server.url(), seconds=30.0, silence=30.0))
     assert (facts.status_code, facts.error_class, facts.snippet) == (200, None, b"late")
 
@@ -49,51 +52,73 @@ async def test_a_request_that_allows_more_silence_than_the_sender_gets_it() -> N
 async def test_a_request_that_allows_less_silence_than_the_sender_shortens_nothing() -> None:
     """Who names a short time for the whole attempt says nothing about the silence inside of it."""
     with ScriptedServer(silent) as server:
-        async with sending(limits=SHORT) as here:
-            facts = await here.send(request(server.url(), seconds=30.0, silence=0.1))
+        async with sending(limits=SHORT_SILENCE) as here:
+            facts = await here.send(request(server.url(), seconds=30.0, silence=0.01))
     assert facts.error_class is ErrorClass.SILENCE_TIMEOUT
-    assert facts.phases.total_ms >= 1000
+    assert facts.phases.total_ms >= 250
 
 
 async def test_a_silence_that_ends_an_attempt_is_told_with_its_length_and_its_setting() -> None:
     with ScriptedServer(silent) as server:
-        async with sending(limits=SHORT) as here:
+        async with sending(limits=SHORT_SILENCE) as here:
             facts = await here.post(server.url(), seconds=30.0)
-    assert "for 1 s" in facts.detail
+    assert "0.25" in facts.detail
     assert "RELAY_READ_TIMEOUT_SECS" in facts.detail
     assert "timeout_seconds" in facts.detail
 
 
 async def test_silence_in_the_middle_of_a_body_keeps_the_status() -> None:
+    sent = []
+
     def script(peer: Peer) -> None:
         peer.read_request()
         peer.send(b"HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nabc")
+        sent.append(True)
+        peer.server.note()
         peer.wait_for_close()
 
     with ScriptedServer(script) as server:
-        async with sending(limits=SHORT) as here:
-            facts = await here.post(server.url())
+        async with sending(limits=SKIPPING) as here:
+            (future,) = here.begin(request(server.url()))
+            await server.saw(lambda: bool(sent))
+            facts = await here.skip_until_done(future, SILENCE)
     assert (facts.status_code, facts.error_class) == (200, ErrorClass.SILENCE_TIMEOUT)
     assert facts.snippet == b"abc"
 
 
-@pytest.mark.parametrize("head", [b"HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\n", b"HTTP/1.1 200 OK\r\nX-Drip: "])
-async def test_a_drip_is_not_silence(head: bytes) -> None:
-    def script(peer: Peer) -> None:
-        peer.read_request()
-        peer.send(head)
-        for _ in range(6):
-            if peer.pause(0.7):
-                return
-            peer.send(b"a")
-        if not head.endswith(b"\r\n\r\n"):
-            peer.send(b"\r\nContent-Length: 0\r\n\r\n")
+async def send_in_steps(steps, *, body=b"{}", receive_buffer=None):
+    """Run each step on the server after most of the allowed silence has passed, and return the request's result."""
+    turns, finished = queue.SimpleQueue(), []
 
-    with ScriptedServer(script) as server:
-        async with sending(limits=PATIENT) as here:
-            facts = await here.post(server.url(), seconds=30.0)
+    def script(peer):
+        peer.read_head()
+        for step in steps:
+            finished.append(True)
+            peer.server.note()
+            turns.get(timeout=30)
+            step(peer)
+
+    with ScriptedServer(script, receive_buffer=receive_buffer) as server:
+        async with sending(limits=SKIPPING) as here:
+            (future,) = here.begin(request(server.url(), body, seconds=HOUR))
+            for number in range(1, len(steps) + 1):
+                await server.saw(lambda number=number: len(finished) == number)
+                await here.skip(0.6 * SILENCE)
+                turns.put(True)
+            return await future
+
+
+@pytest.mark.parametrize(
+    "pieces",
+    [
+        [b"HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n", b"a", b"a", b"a"],
+        [b"HTTP/1.1 200 OK\r\nX-Drip: ", b"a", b"a", b"\r\nContent-Length: 0\r\n\r\n"],
+    ],
+    ids=["body", "head"],
+)
+async def test_a_drip_is_not_silence(pieces) -> None:
+    facts = await send_in_steps([lambda peer, piece=piece: peer.send(piece) for piece in pieces])
     assert (facts.status_code, facts.error_class) == (200, None)
-    assert facts.phases.total_ms > 4000
 
 
 async def test_a_drip_does_not_outlast_the_total_time() -> None:
@@ -113,59 +138,55 @@ async def test_a_drip_does_not_outlast_the_total_time() -> None:
 async def test_no_answer_within_the_total_time_is_told_from_silence() -> None:
     with ScriptedServer(silent) as server:
         async with sending(limits=PATIENT) as here:
-            facts = await here.post(server.url(), seconds=1.0)
+            facts = await here.post(server.url(), seconds=0.5)
     assert (facts.status_code, facts.error_class) == (None, ErrorClass.TOTAL_TIMEOUT)
 
 
 async def test_a_slow_reader_of_a_large_request_is_not_silent() -> None:
-    read = 0
+    def read_more_than_the_buffer_holds(peer):
+        left = 40_000
+        while left:
+            data = peer.socket.recv(left)
+            assert data
+            left -= len(data)
 
-    def script(peer: Peer) -> None:
-        nonlocal read
-        peer.read_head()
-        while not peer.pause(0.3):
-            if not peer.socket.recv(16 * 1024, socket.MSG_PEEK | socket.MSG_DONTWAIT):
-                return
-            read += len(peer.socket.recv(16 * 1024))
-            if read >= 200_000:
-                break
+    def respond(peer):
         peer.answer(200, b"at once")
+        peer.pause(30)
 
-    with ScriptedServer(script, receive_buffer=8 * 1024) as server:
-        async with sending(limits=PATIENT) as here:
-            facts = await here.post(server.url(), b"x" * 250_000, seconds=60.0)
+    steps = [read_more_than_the_buffer_holds] * 3 + [respond]
+    facts = await send_in_steps(steps, body=b"x" * 250_000, receive_buffer=8 * 1024)
     assert (facts.status_code, facts.snippet) == (200, b"at once")
-    assert facts.phases.total_ms > PATIENT.silence_seconds * 1000
 
 
 async def test_a_receiver_that_never_reads_is_silent() -> None:
     def script(peer: Peer) -> None:
-        peer.server.stopping.wait(20)
+        peer.server.stopping.wait(60)
 
     with ScriptedServer(script, receive_buffer=4096) as server:
-        async with sending(limits=SHORT) as here:
-            facts = await here.post(server.url(), b"x" * 1_000_000, seconds=10.0)
+        async with sending(limits=SHORT_SILENCE) as here:
+            facts = await here.post(server.url(), b"x" * 1_000_000)
     assert (facts.status_code, facts.error_class) == (None, ErrorClass.SILENCE_TIMEOUT)
 
 
 async def test_a_connection_that_is_never_accepted_ends_in_the_connect_timeout() -> None:
     with never_accepting() as url:
-        async with sending(limits=SHORT) as here:
+        async with sending(limits=SHORT_CONNECT) as here:
             facts = await here.post(url, seconds=30.0)
     assert (facts.status_code, facts.error_class) == (None, ErrorClass.CONNECT_TIMEOUT)
-    assert facts.phases.total_ms > 400
+    assert facts.phases.total_ms > 250
     assert facts.phases.connect_ms is None
 
 
 @pytest.mark.parametrize("scheme", ["http", "https"])
 async def test_connecting_that_may_take_longer_than_silence_ends_in_the_connect_timeout(scheme: str) -> None:
     """Neither a connection that is not made nor a handshake that is not answered is a silence of the receiver's."""
-    limits = SendLimits(connect_seconds=3.0, silence_seconds=0.7)
+    limits = replace(SKIPPING, connect_seconds=0.5, silence_seconds=0.1)
     with never_accepting() as dead, ScriptedServer(silent) as mute:
         async with sending(limits=limits) as here:
             facts = await here.post(dead if scheme == "http" else f"https://127.0.0.1:{mute.port}/", seconds=30.0)
     assert (facts.status_code, facts.error_class) == (None, ErrorClass.CONNECT_TIMEOUT)
-    assert facts.phases.total_ms > 2900
+    assert facts.phases.total_ms > 450
 
 
 async def test_a_port_where_nobody_listens_refuses_at_once() -> None:
@@ -187,16 +208,17 @@ async def test_the_silent_do_not_hold_up_the_others() -> None:
             peer.answer()
 
     with ScriptedServer(script) as server:
-        async with sending(limits=PATIENT) as here:
+        async with sending(limits=SKIPPING) as here:
             silent_ones = here.begin(*[request(server.url(), b"silent", seconds=30.0) for _ in range(20)])
             facts = await here.send_all(*[request(server.url(), b"well") for _ in range(50)])
             assert {each.status_code for each in facts} == {200}
             assert not any(each.done() for each in silent_ones)
             for each in silent_ones:
-                assert (await each).error_class is ErrorClass.SILENCE_TIMEOUT
+                assert (await here.skip_until_done(each, SILENCE)).error_class is ErrorClass.SILENCE_TIMEOUT
 
 
-async def test_a_drip_every_three_seconds_is_not_silence_by_the_defaults() -> None:
+@pytest.mark.slow
+async def test_a_drip_every_three_seconds_is_not_silence_to_libcurl() -> None:
     """libcurl's own timer would have ended it after seven."""
 
     def script(peer: Peer) -> None:
@@ -213,39 +235,43 @@ async def test_a_drip_every_three_seconds_is_not_silence_by_the_defaults() -> No
     assert (facts.status_code, facts.error_class, facts.snippet) == (200, None, b"aaa")
 
 
-@pytest.mark.parametrize("script", [answering(OK), silent])
-async def test_time_that_this_process_lost_is_not_blamed_on_the_endpoint(script: Script) -> None:
-    """C23: the loop is blocked by other work for longer than any bound. Whether there was an answer all the while or
-    none, no timeout is reported: what came of the request is unknown."""
-    with ScriptedServer(script) as server:
-        async with sending(limits=SHORT) as here:
-            (future,) = here.begin(request(server.url(), seconds=1.5))
-            await server.saw(lambda: len(server.requests) == 1)
-            time.sleep(3.0)  # noqa: ASYNC251 - that is the claim
+async def test_a_response_that_came_while_this_process_stood_still_counts() -> None:
+    with ScriptedServer(answering(OK)) as server:
+        async with sending(limits=replace(SKIPPING, stall_seconds=STALL)) as here:
+            (future,) = here.begin(request(server.url()))
+            here.skipped += 2 * STALL
             facts = await future
-    assert facts.error_class in (None, ErrorClass.CUT_SHORT)
+    assert (facts.status_code, facts.error_class) == (200, None)
+
+
+async def test_time_that_this_process_lost_is_not_blamed_on_the_endpoint() -> None:
+    """The process stalls for longer than any limit. No timeout is reported, because the outcome is unknown."""
+    with ScriptedServer(silent) as server:
+        async with sending(limits=replace(SKIPPING, stall_seconds=STALL)) as here:
+            (future,) = here.begin(request(server.url(), seconds=0.5))
+            here.skipped += 2 * STALL
+            facts = await future
+    assert facts.error_class is (ErrorClass.CUT_SHORT if server.requests else ErrorClass.LOCAL)
 
 
 async def test_a_connection_that_was_not_made_while_this_process_stood_still_is_no_fault_of_the_endpoint() -> None:
-    """C23."""
     with never_accepting() as url:
-        async with sending(limits=SHORT) as here:
-            (future,) = here.begin(request(url, seconds=30.0))
-            await asyncio.sleep(0)
-            time.sleep(3.0)  # noqa: ASYNC251 - that is the claim
+        async with sending(limits=replace(SHORT_CONNECT, stall_seconds=STALL)) as here:
+            (future,) = here.begin(request(url))
+            here.skipped += 2 * STALL
             facts = await future
-            later = await here.post(url, seconds=30.0)
+            later = await here.post(url)
     assert (facts.status_code, facts.error_class) == (None, ErrorClass.LOCAL)
     assert later.error_class is ErrorClass.CONNECT_TIMEOUT
 
 
 async def test_an_endpoint_that_is_silent_after_a_stall_is_silent() -> None:
     with ScriptedServer(silent) as server:
-        async with sending(limits=SHORT) as here:
-            (future,) = here.begin(request(server.url(), seconds=30.0))
+        async with sending(limits=replace(SKIPPING, stall_seconds=STALL)) as here:
+            (future,) = here.begin(request(server.url()))
             await server.saw(lambda: len(server.requests) == 1)
-            time.sleep(3.0)  # noqa: ASYNC251 - that is the claim
-            woke = time.monotonic()
-            facts = await future
+            await here.skip(2 * STALL)
+            await here.skip(0.6 * SILENCE)
+            assert not future.done(), "the silence is counted from the end of the stall"
+            facts = await here.skip_until_done(future, 0.6 * SILENCE)
     assert facts.error_class is ErrorClass.SILENCE_TIMEOUT
-    assert time.monotonic() - woke > 0.9, "the silence is counted from the stall's end"

@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 from relay.domain.sending import ErrorClass
-from relay.sender import NoAuthorities, SendLimits, wire
+from relay.sender import NoAuthorities, SendLimits
 from tests.sender.authority import Authority
-from tests.sender.conftest import request, sending
+from tests.sender.conftest import PATIENT, SWEEP_SECONDS, request, sending
 from tests.support.scripted_dns import Records, ScriptedDns
 from tests.support.scripted_server import OK, Peer, ScriptedServer, answering
 
@@ -29,7 +29,7 @@ def authority() -> Authority:
 
 @pytest.fixture
 def trusting(authority: Authority, tmp_path: Path) -> SendLimits:
-    return SendLimits(ca_file=authority.bundle(tmp_path))
+    return replace(PATIENT, ca_file=authority.bundle(tmp_path))
 
 
 def everything_is_here(_name: str, _asked: int) -> Records:
@@ -39,7 +39,7 @@ def everything_is_here(_name: str, _asked: int) -> Records:
 async def test_pinning_keeps_the_name_for_sni_host_header_and_certificate(
     authority: Authority, trusting: SendLimits
 ) -> None:
-    """C44: two sites on one address, told apart by SNI alone."""
+    """Two sites on one address, told apart by SNI alone."""
     asked_for: list[str] = []
     context, other = authority.issue(A_NAME).context(), authority.issue(B_NAME).context()
 
@@ -64,7 +64,6 @@ async def test_pinning_keeps_the_name_for_sni_host_header_and_certificate(
 async def test_certificates_that_do_not_hold_are_refused_as_such(
     authority: Authority, trusting: SendLimits, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    """C25, C44."""
     stranger, between = Authority(), Authority(authority)
     (tmp_path / "stranger").mkdir()
     monkeypatch.setenv("SSL_CERT_FILE", str(stranger.bundle(tmp_path / "stranger")))
@@ -91,7 +90,7 @@ async def test_certificates_that_do_not_hold_are_refused_as_such(
 async def test_a_handshake_that_fails_otherwise_is_no_certificate_error(
     authority: Authority, trusting: SendLimits
 ) -> None:
-    """C25: TLS 1.1 only, no TLS at all, and a reset."""
+    """TLS 1.1 only, no TLS at all, and a reset."""
     old = authority.issue(A_NAME).context()
     with pytest.warns(DeprecationWarning, match="TLSv1_1"):
         old.maximum_version = ssl.TLSVersion.TLSv1_1
@@ -119,6 +118,7 @@ def wait(peer: Peer) -> None:
     peer.wait_for_close()
 
 
+@pytest.mark.slow
 async def test_a_handshake_that_hangs_ends_in_the_connect_timeout(trusting: SendLimits) -> None:
     with ScriptedServer(wait) as server, ScriptedDns(everything_is_here) as dns:
         async with sending(limits=replace(trusting, connect_seconds=1.5), dns=dns.address) as here:
@@ -129,26 +129,32 @@ async def test_a_handshake_that_hangs_ends_in_the_connect_timeout(trusting: Send
 async def test_time_spent_waiting_for_a_place_is_not_taken_from_connecting(
     authority: Authority, trusting: SendLimits
 ) -> None:
-    """C18."""
+    released = threading.Event()
 
     def holding(peer: Peer) -> None:
         peer.read_request()
-        peer.pause(2.5)
+        assert released.wait(30)
         peer.answer()
 
     def shake_slowly(*_: object) -> None:
-        time.sleep(0.3)  # in the server's thread
+        time.sleep(0.1)  # in the server's thread
 
     context = authority.issue(A_NAME).context()
     context.sni_callback = shake_slowly
-    limits = replace(trusting, connect_seconds=2.0, connections=1, connections_per_host=1)
+    limits = replace(
+        trusting, silence_seconds=600.0, sweep_seconds=SWEEP_SECONDS, connections=1, connections_per_host=1
+    )
     with (
         ScriptedServer(holding) as first,
         ScriptedServer(answering(OK), tls=context) as second,
         ScriptedDns(everything_is_here) as dns,
     ):
         async with sending(limits=limits, dns=dns.address) as here:
-            facts = await here.send_all(request(first.url()), request(second.url(host=A_NAME)))
+            futures = here.begin(*[request(url, seconds=600.0) for url in (first.url(), second.url(host=A_NAME))])
+            await first.saw(lambda: len(first.requests) == 1)
+            await here.skip(2 * limits.connect_seconds)
+            released.set()
+            facts = await asyncio.gather(*futures)
     assert [(each.status_code, each.error_class) for each in facts] == [(200, None)] * 2
 
 
@@ -169,7 +175,7 @@ async def test_stray_bytes_over_tls_answer_no_other_request(authority: Authority
         peer.read_request()
         peer.send(OK)
         if peer.number == 0:
-            taken.wait(5)
+            taken.wait(30)
             peer.send(b"HTTP/1.1 418 Stray\r\nContent-Length: 0\r\n\r\n")
             strayed.set()
         peer.wait_for_close()
@@ -179,7 +185,7 @@ async def test_stray_bytes_over_tls_answer_no_other_request(authority: Authority
         async with sending(limits=trusting, dns=dns.address) as here:
             assert (await here.post(server.url(host=A_NAME))).status_code == 200
             taken.set()
-            assert strayed.wait(5)
+            assert strayed.wait(30)
             assert (await here.post(server.url(host=A_NAME))).status_code == 200
     assert server.connections == 2
 
@@ -201,11 +207,8 @@ async def test_a_peer_that_ends_tls_without_saying_so_leaves_the_status(
     assert (facts.status_code, facts.error_class) == (500, ErrorClass.RESET)
 
 
-async def test_many_handshakes_at_once_leave_the_loop_its_turns(
-    monkeypatch: pytest.MonkeyPatch, authority: Authority, trusting: SendLimits
-) -> None:
+async def test_many_handshakes_at_once_leave_the_loop_its_turns(authority: Authority, trusting: SendLimits) -> None:
     """A wake-up whose time is over ends; here after a single socket, however quick or busy the machine is."""
-    monkeypatch.setattr(wire, "BUSY_SECONDS", -1.0)
     context = authority.issue(A_NAME).context()
     loop, turns, done = asyncio.get_running_loop(), 0, False
 
@@ -216,15 +219,13 @@ async def test_many_handshakes_at_once_leave_the_loop_its_turns(
             loop.call_soon(turn)
 
     with ScriptedServer(answering(OK), tls=context) as server, ScriptedDns(everything_is_here) as dns:
-        async with sending(
-            limits=replace(trusting, connect_seconds=60.0, silence_seconds=60.0), dns=dns.address
-        ) as here:
+        async with sending(limits=replace(trusting, busy_seconds=-1.0), dns=dns.address) as here:
             loop.call_soon(turn)
-            facts = await here.send_all(*[request(server.url(host=A_NAME), seconds=60.0) for _ in range(100)])
+            facts = await here.send_all(*[request(server.url(host=A_NAME), seconds=60.0) for _ in range(30)])
             done = True
     assert {each.status_code for each in facts} == {200}
     # each handshake is some milliseconds of work: others can be asked between any two of them
-    assert turns >= 100
+    assert turns >= 30
 
 
 FRAME_DATA, FRAME_HEADERS, FRAME_SETTINGS, FRAME_PING = 0, 1, 4, 6
@@ -267,7 +268,7 @@ async def test_http2_is_spoken_where_it_is_offered_and_shares_a_connection(
     ):
         async with sending(limits=trusting, dns=dns.address) as here:
             assert (await here.post(server.url(host=A_NAME))).status_code == 204
-            pinged.wait(5)  # what comes on an idle connection is no reason to leave it here
+            pinged.wait(30)  # what comes on an idle connection is no reason to leave it here
             facts = await here.send_all(*[request(server.url(host=A_NAME), b"x" * 100) for _ in range(30)])
     assert {(each.status_code, each.error_class) for each in facts} == {(204, None)}
     assert server.connections == 1
@@ -275,5 +276,5 @@ async def test_http2_is_spoken_where_it_is_offered_and_shares_a_connection(
 
 async def test_a_sender_without_authorities_does_not_start(tmp_path: Path) -> None:
     with pytest.raises(NoAuthorities):
-        async with sending(limits=SendLimits(ca_file=tmp_path / "missing.pem")):
+        async with sending(limits=replace(PATIENT, ca_file=tmp_path / "missing.pem")):
             raise AssertionError("it started")

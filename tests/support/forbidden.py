@@ -16,6 +16,7 @@ from ipaddress import ip_network
 from types import TracebackType
 from typing import Self
 
+from relay.sender import transfer
 from tests.support import network
 
 _IPV4 = """
@@ -92,7 +93,19 @@ def own_address() -> str | None:
     return network.OWN_ADDRESS if network.is_isolated() else None
 
 
-def listen_on_one_port(addresses):
+def refuse_sockets(monkeypatch):
+    """Give every sender a socket factory that opens nothing. Return a list with one entry for each call to it."""
+    calls = []
+
+    def refuse(*arguments):
+        calls.append(arguments)
+        raise OSError(errno.EPERM, "this test opens no sockets")
+
+    monkeypatch.setattr(transfer, "_Opened", refuse)
+    return calls
+
+
+def _listen_on_one_port(addresses):
     """Return a listening socket for each address. All of them have the same port."""
     while True:
         with contextlib.ExitStack() as opened:
@@ -119,7 +132,7 @@ class Trap:
 
     def __init__(self) -> None:
         self.connections = 0
-        self._listeners = listen_on_one_port([*_LOOPBACK, network.OWN_ADDRESS] if network.is_isolated() else _LOOPBACK)
+        self._listeners = _listen_on_one_port([*_LOOPBACK, network.OWN_ADDRESS] if network.is_isolated() else _LOOPBACK)
         self.port: int = self._listeners[0].getsockname()[1]
         self._changed = threading.Condition()
         self._threads = [threading.Thread(target=self._count, args=(each,)) for each in self._listeners]

@@ -1,4 +1,4 @@
-"""Urls of every odd kind, with what must become of each: the reason of its refusal, or its one normal form (C45).
+"""Urls of every odd kind, with what must become of each: the reason of its refusal, or its one normal form.
 
 Many are of the kinds that the WHATWG's own tests of urls have, where browsers, libraries and standards took different
 hosts from one text.

@@ -5,7 +5,8 @@ import struct
 import threading
 from collections import Counter
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
 from types import TracebackType
 from typing import Self
 
@@ -50,7 +51,6 @@ class ScriptedDns:
         self._zone = zone
         self._socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self._socket.bind(("127.0.0.1", 0))
-        self._socket.settimeout(0.05)
         self.address = f"127.0.0.1:{self._socket.getsockname()[1]}"
         self.asked: Counter[tuple[str, int]] = Counter()
         self._stopping = threading.Event()
@@ -64,15 +64,15 @@ class ScriptedDns:
         self, kind: type[BaseException] | None, fault: BaseException | None, trace: TracebackType | None
     ) -> None:
         self._stopping.set()
-        self._thread.join(5.0)
+        self._socket.sendto(b"", self._socket.getsockname())  # Wake the thread.
+        self._thread.join()
         self._socket.close()
 
     def _serve(self) -> None:
-        while not self._stopping.is_set():
-            try:
-                query, client = self._socket.recvfrom(2048)
-            except TimeoutError:
-                continue
+        while True:
+            query, client = self._socket.recvfrom(2048)
+            if self._stopping.is_set():
+                return
             reply = self._reply(query)
             if reply is not None:
                 self._socket.sendto(reply, client)
@@ -110,3 +110,13 @@ def _message(query: bytes, question: bytes, code: int, addresses: Sequence[str],
     records = [b"\xc0\x0c" + struct.pack("!HHIH", kind, 1, ttl, len(each)) + each for each in packed]
     header = query[:2] + bytes([0x81, 0x80 | code]) + struct.pack("!HHHH", 1, len(records), 0, 0)
     return header + question + b"".join(records)
+
+
+@contextmanager
+def scripted_resolver(limits):
+    """Yield the sender's limits with a resolver that knows no hostname, unless they already name a resolver."""
+    if limits.resolver.servers:
+        yield limits
+        return
+    with ScriptedDns(lambda _name, _asked: Missing()) as dns:
+        yield replace(limits, resolver=replace(limits.resolver, servers=(dns.address,)))

@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from types import TracebackType
 from typing import Self
 
-DEADLINE_SECONDS = 20.0
+DEADLINE_SECONDS = 30.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,6 +156,7 @@ class ScriptedServer:
         self.faults: list[BaseException] = []
         self._threads: list[threading.Thread] = []
         self._sockets: list[socket.socket] = []
+        self._wake, self._woken = socket.socketpair()
         self._acceptor = threading.Thread(target=self._accept, name="scripted server")
 
     def url(self, path: str = "/hook", host: str | None = None) -> str:
@@ -185,7 +186,10 @@ class ScriptedServer:
         self, kind: type[BaseException] | None, fault: BaseException | None, trace: TracebackType | None
     ) -> None:
         self.stopping.set()
+        self._wake.send(b".")
         self._acceptor.join(DEADLINE_SECONDS)
+        self._wake.close()
+        self._woken.close()
         self._listener.close()
         for sock in self._sockets:
             with contextlib.suppress(OSError):
@@ -199,9 +203,7 @@ class ScriptedServer:
             raise self.faults[0]
 
     def _accept(self) -> None:
-        while not self.stopping.is_set():
-            if not select.select([self._listener], [], [], 0.05)[0]:
-                continue
+        while self._listener in select.select([self._listener, self._woken], [], [])[0]:
             sock, _ = self._listener.accept()
             sock.settimeout(DEADLINE_SECONDS)
             self._sockets.append(sock)
