@@ -31,8 +31,9 @@ _Call = tuple[AckWanted, "asyncio.Future[Ack | None]"]
 class Acking:
     """The acks of one process."""
 
-    def __init__(self, *, acks: Acks, ambient: Ambient, emit: Listener) -> None:
+    def __init__(self, *, acks: Acks, ambient: Ambient, emit: Listener, max_batch: int = MOST) -> None:
         self._acks = acks
+        self._max_batch = max_batch
         self._ambient = ambient
         self._emit = emit
         self._calls: list[_Call] = []
@@ -50,8 +51,8 @@ class Acking:
         """Write until nothing is left; what goes wrong is told to those whom it struck."""
         try:
             while self._calls:
-                group = self._calls[:MOST]
-                del self._calls[:MOST]
+                group = self._calls[: self._max_batch]
+                del self._calls[: self._max_batch]
                 try:
                     taken = await self._taken([wanted for wanted, _ in group])
                 except Exception as fault:  # noqa: BLE001 - it is raised again in each call

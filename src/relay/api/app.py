@@ -81,6 +81,7 @@ def create_api(deps: ApiDeps) -> FastAPI:
         barrier=deps.barrier,
         ambient=deps.ambient,
         late_seconds=deps.ready_late_seconds,
+        check_seconds=deps.ready_check_seconds,
     )
     app.state.waiting = Waiting(receipts=deps.receipts, ambient=deps.ambient, is_draining=deps.is_draining)
     app.state.looks = Looks(deps.signals, deps.ambient)

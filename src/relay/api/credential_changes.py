@@ -25,9 +25,6 @@ T = TypeVar("T")
 _TRIES = 10
 """How often other processes may come before a change."""
 
-TURN_SECONDS = 5.0
-"""How long a change waits for those of its own process that came before."""
-
 CHANGING = Problem(ErrorCode.OVERLOADED, "credentials are being changed too often; try again in a moment")
 
 _FIRST = "nobody has a credential yet: first make a key with the scope admin or operator"
@@ -89,7 +86,7 @@ class _Change:
     async def _make(self, change: Callable[[int], Awaitable[T]]) -> T:
         turn = self.deps.prover.register.changing
         try:
-            async with asyncio.timeout(TURN_SECONDS):
+            async with asyncio.timeout(self.deps.credential_turn_seconds):
                 await turn.acquire()
         except TimeoutError:
             raise Refused(CHANGING) from None

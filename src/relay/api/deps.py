@@ -12,6 +12,7 @@ from uuid import UUID
 
 from fastapi import Depends, Request
 
+from relay.api.readiness import CHECK_SECONDS
 from relay.domain import ids
 from relay.domain.ambient import Ambient
 from relay.domain.audit import Author
@@ -38,6 +39,9 @@ from relay.web.credentials import Caller
 from relay.web.judging import Judge
 from relay.web.once import Once
 from relay.web.proving import Prover
+
+TURN_SECONDS = 5.0
+"""How long a credential change waits for earlier changes in the same process."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,6 +101,8 @@ class ApiDeps:
     is_leaving: Callable[[], bool]
     is_draining: Callable[[], bool]
     version: str
+    ready_check_seconds: float = CHECK_SECONDS
+    credential_turn_seconds: float = TURN_SECONDS
 
     @property
     def confirmed_by_commit(self) -> bool:

@@ -39,12 +39,20 @@ class Readiness:
     somebody's lock may keep a look at the queue. `late_seconds` is how late the oldest due delivery may be."""
 
     def __init__(
-        self, *, health: Health, intake: Health, barrier: Barrier, ambient: Ambient, late_seconds: float
+        self,
+        *,
+        health: Health,
+        intake: Health,
+        barrier: Barrier,
+        ambient: Ambient,
+        late_seconds: float,
+        check_seconds: float = CHECK_SECONDS,
     ) -> None:
         self._health = health
         self._intake = intake
         self._barrier = barrier
         self._late_seconds = late_seconds
+        self._check_seconds = check_seconds
         self._whole = _Round(self._check, ambient, self._is_missing)
         self._part = _Round(self._check_intake, ambient, self._is_missing)
         self._looked_until = FIRST_LANE
@@ -64,7 +72,9 @@ class Readiness:
 
     async def _check(self) -> Checks:
         taken, dispatcher, queue = await asyncio.gather(
-            self._taken(self._health), _checked(self._dispatcher()), _checked(self._queue())
+            self._taken(self._health),
+            _checked(self._dispatcher(), self._check_seconds),
+            _checked(self._queue(), self._check_seconds),
         )
         return {**taken, "dispatcher": dispatcher, "queue": queue}
 
@@ -72,7 +82,9 @@ class Readiness:
         return await self._taken(self._intake)
 
     async def _taken(self, health: Health) -> Checks:
-        database, journal = await asyncio.gather(_checked(self._database(health)), _checked(self._journal()))
+        database, journal = await asyncio.gather(
+            _checked(self._database(health), self._check_seconds), _checked(self._journal(), self._check_seconds)
+        )
         if journal == OK and not self._barrier.standbys_needed:
             journal = database  # of a quorum of one, the journal is there when its database is
         return {"database": database, "journal": journal}
@@ -149,12 +161,12 @@ class _Round:
             self._good_until = ended + min(max(REST_SECONDS, REST * (ended - began)), LONGEST_REST_SECONDS)
 
 
-async def _checked(check: Awaitable[str]) -> str:
+async def _checked(check: Awaitable[str], seconds: float) -> str:
     try:
-        async with asyncio.timeout(CHECK_SECONDS):
+        async with asyncio.timeout(seconds):
             return await check
     except TimeoutError:
-        return f"the database did not answer within {CHECK_SECONDS:g} s"
+        return f"the database did not answer within {seconds:g} s"
     except CannotWrite:
         return "the database answers and cannot write: its disk is full, or it is a standby"
     except StoreUnavailable:

@@ -26,14 +26,7 @@ from relay.domain.credentials import Scope
 from relay.web.credentials import require
 from relay.web.problems import ErrorCode, refuse
 
-STEP = 500
-"""How many dead letters a step moves: a step answers in well under a second, and a person sees that it goes on."""
-
-MOST_COUNTED = 2_500
-"""How many are counted at a time; of more than these it is said that there are more."""
-
 SHOWN = 10
-MOST_GROUPS = 50
 MOST_HELD = 100
 
 _RUN = re.compile(r"[0-9a-f]{32}")
@@ -120,7 +113,7 @@ class Course:
     def body(self) -> dict[str, Any]:
         """What the API is asked with."""
         place = {"cursor": self.cursor} if self.cursor else {}
-        return {**filter_of(self.fields), "until": self.until, "limit": STEP, **place}
+        return {**filter_of(self.fields), "until": self.until, **place}
 
     @property
     def key(self) -> str:
@@ -165,12 +158,12 @@ def _number(text: str) -> int:
 
 
 async def _count(visit: Visit, kind: Kind, wanted: Mapping[str, Any]) -> Json:
-    return await visit.api.post(kind.call, {**wanted, "dry_run": True, "limit": MOST_COUNTED})
+    return await visit.api.post(kind.call, {**wanted, "dry_run": True, "limit": visit.deps.bulk.max_counted})
 
 
 async def _to_whom(visit: Visit, fields: Mapping[str, str]) -> tuple[list[Group], bool]:
     """The groups that the filter can be about, and whether there are more groups than were looked at."""
-    page = await visit.api.get("/v1/dead-letters/groups", {"limit": str(MOST_GROUPS)})
+    page = await visit.api.get("/v1/dead-letters/groups", {"limit": str(visit.deps.bulk.max_groups)})
     found = [
         group
         for group in groups_of(page["data"])
@@ -202,7 +195,8 @@ async def _begin(visit: Visit, kind: Kind, asked: Asked) -> dict[str, Any]:
     counted = await _count(visit, kind, wanted)
     groups, beyond = await _to_whom(visit, asked.fields)
     # what a re-drive leaves out takes a second count
-    is_told = kind is KINDS[0] and not counted["more"] and not _is_dear(wanted, groups, beyond=beyond)
+    is_dear = _is_dear(wanted, groups, visit.deps.bulk.max_counted, beyond=beyond)
+    is_told = kind is KINDS[0] and not counted["more"] and not is_dear
     of_all = await _count(visit, KINDS[1], wanted) if is_told else counted
     held, held_beyond = await _held(visit) if kind is KINDS[0] else ({}, False)
     run = visit.deps.ambient.entropy(_RUN_BYTES).hex()
@@ -219,9 +213,9 @@ async def _begin(visit: Visit, kind: Kind, asked: Asked) -> dict[str, Any]:
     }
 
 
-def _is_dear(wanted: Mapping[str, str], groups: Sequence[Group], *, beyond: bool) -> bool:
+def _is_dear(wanted: Mapping[str, str], groups: Sequence[Group], max_counted: int, *, beyond: bool) -> bool:
     """Whether a count may look up many receipts: only these know the type of a dead letter."""
-    are_many = beyond or any(each.more for each in groups) or sum(each.count for each in groups) > MOST_COUNTED
+    are_many = beyond or any(each.more for each in groups) or sum(each.count for each in groups) > max_counted
     return "type" in wanted and "receipt_id" not in wanted and are_many
 
 
@@ -254,7 +248,7 @@ async def _ask(visit: Visit, kind: Kind, asked: Asked, wrong: Mapping[str, str])
         asked=asked,
         wrong=faults,
         is_by_group=chosen_by <= {"consumer", "reason"},
-        step=STEP,
+        step=visit.deps.bulk.step,
         back=asked.url(),
         **found,
     )
@@ -270,7 +264,9 @@ async def _take_step(visit: Visit, kind: Kind) -> Response:
     if not course.clock:
         course = replace(course, clock=visit.deps.ambient.now().isoformat(), base=course.done)
     try:
-        answer = await visit.api.post(kind.call, course.body, idempotency_key=course.key)
+        answer = await visit.api.post(
+            kind.call, {**course.body, "limit": visit.deps.bulk.step}, idempotency_key=course.key
+        )
         following = course.after(answer)
         is_over = not answer["more"]
         # a step that moved nothing and got nowhere would be asked for for ever

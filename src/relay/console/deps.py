@@ -6,7 +6,7 @@ Owns the list. Invariant: no page reaches for anything that is not in it.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from starlette.types import ASGIApp
 
@@ -17,6 +17,18 @@ from relay.store.sessions import Sessions
 from relay.store.signed_requests import SignedRequests
 from relay.store.tail import Tail
 from relay.web.proving import Prover
+
+
+@dataclass(frozen=True, slots=True)
+class BulkLimits:
+    """The sizes that bound a bulk re-drive or discard."""
+
+    step: int = 500
+    """Dead letters moved per step. A step takes well under a second, so the page shows steady progress."""
+    max_counted: int = 2_500
+    """Dead letters counted at a time. Beyond this number, the page reports that there are more."""
+    max_groups: int = 50
+    """Groups of dead letters listed on the confirmation page."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,3 +51,4 @@ class ConsoleDeps:
     quorum: int
     is_draining: Callable[[], bool]
     version: str
+    bulk: BulkLimits = field(default_factory=BulkLimits)

@@ -13,7 +13,7 @@ import logging
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from starlette.responses import StreamingResponse
@@ -44,6 +44,17 @@ RETRY_MS = 2000
 
 _BEHIND = 64
 """How many looks a listener may be behind."""
+
+
+@dataclass(frozen=True, slots=True)
+class FeedLimits:
+    """The limits and intervals of one process's streams. The constants above describe the defaults."""
+
+    max_streams: int = MOST_STREAMS
+    max_streams_per_tenant: int = MOST_OF_A_TENANT
+    max_backlog: int = _BEHIND
+    pause_seconds: float = PAUSE_SECONDS
+    session_check_seconds: float = ASSURED_EVERY_SECONDS
 
 
 class Event(NamedTuple):
@@ -78,7 +89,7 @@ Look = Callable[[], Awaitable[Any]]
 
 @dataclass(eq=False)
 class _Listener:
-    queue: asyncio.Queue[Any] = field(default_factory=lambda: asyncio.Queue(_BEHIND))
+    queue: asyncio.Queue[Any]
     is_lost: bool = False
 
 
@@ -94,8 +105,8 @@ class _Feed:
         self.listeners: set[_Listener] = set()
         self.task = asyncio.create_task(self._run(), name="console feed")
 
-    def join(self) -> _Listener:
-        listener = _Listener()
+    def join(self, max_backlog: int) -> _Listener:
+        listener = _Listener(asyncio.Queue(max_backlog))
         if self._last is not None:
             listener.queue.put_nowait(self._last)
         if self._is_away:
@@ -147,7 +158,8 @@ class _Feed:
 class Feeds:
     """The feeds of one process, each under its tenant and a key that names what is looked at."""
 
-    def __init__(self, ambient: Ambient, is_draining: Callable[[], bool]) -> None:
+    def __init__(self, ambient: Ambient, is_draining: Callable[[], bool], limits: FeedLimits | None = None) -> None:
+        self._limits = limits or FeedLimits()
         self._ambient = ambient
         self._is_draining = is_draining
         self._feeds: dict[Hashable, _Feed] = {}
@@ -168,7 +180,8 @@ class Feeds:
         Who joins a feed that runs already has its looks, whatever `look` and `every` say. `write` makes events of one
         look for this listener alone. Raises `Refused` (`overloaded`).
         """
-        if self._streams.total() >= MOST_STREAMS or self._streams[tenant] >= MOST_OF_A_TENANT:
+        limits = self._limits
+        if self._streams.total() >= limits.max_streams or self._streams[tenant] >= limits.max_streams_per_tenant:
             raise refuse(ErrorCode.OVERLOADED, "too many pages are watched live; close some")
 
         async def lines() -> AsyncIterator[str]:
@@ -188,7 +201,7 @@ class Feeds:
         feed = self._feeds.get(key)
         if feed is None or feed.task.done():
             feed = self._feeds[key] = _Feed(look, every, self._ambient)
-        listener = feed.join()
+        listener = feed.join(self._limits.max_backlog)
         try:
             yield listener
         finally:
@@ -207,14 +220,14 @@ class Feeds:
         asked = self._ambient.monotonic()
         while not (listener.is_lost or self._is_draining()):
             now = self._ambient.monotonic()
-            if now - asked >= ASSURED_EVERY_SECONDS:
+            if now - asked >= self._limits.session_check_seconds:
                 asked = now
                 if not await still_holds():
                     yield OVER
                     return
                 yield _ALIVE
             try:
-                async with asyncio.timeout(PAUSE_SECONDS):
+                async with asyncio.timeout(self._limits.pause_seconds):
                     seen = await listener.queue.get()
             except TimeoutError:
                 continue
