@@ -32,7 +32,6 @@ def _judged(text: str) -> SpecialRange | None:
 
 
 def test_first_middle_and_last_address_of_every_refused_range_are_special() -> None:
-    """C30."""
     passed = [ip for network in (*REFUSED_IPV4, *REFUSED_IPV6) for ip in samples(network) if _judged(ip) is None]
     assert passed == []
 

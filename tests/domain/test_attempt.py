@@ -22,7 +22,6 @@ from relay.domain.attempt import WORDS_LIMIT, snippet_text, words_of
     ],
 )
 def test_a_snippet_is_text_that_any_database_can_hold(body: bytes, kept: str) -> None:
-    """C15."""
     assert snippet_text(body) == kept
 
 

@@ -84,7 +84,7 @@ def test_the_last_delay_of_a_schedule_is_repeated() -> None:
 
 @pytest.mark.parametrize(("base", "from_attempt"), [(1.0, 13), (30 * 86_400.0, 1)])
 def test_a_delay_is_the_longest_one_from_where_it_is_reached(base: float, from_attempt: int) -> None:
-    """Case C80: 2,000 attempts, a cap of an hour; nothing overflows on the way."""
+    """2,000 attempts, a cap of an hour; nothing overflows on the way."""
     policy = RetryPolicy(2000, base_seconds=base, max_seconds=3600.0, window_seconds=1e9, jitter=0.2)
 
     waits = {failed(attempt, age=attempt * 3600.0, policy=policy) for attempt in range(max(15, from_attempt), 1101)}
@@ -112,7 +112,7 @@ def test_a_delay_is_finite_and_within_the_jitter_of_the_longest(
 
 @pytest.mark.parametrize("attempt", range(1, 7))
 def test_deliveries_that_failed_together_come_back_over_forty_percent_of_the_delay(attempt: int) -> None:
-    """Case C81, rounds 1 to 6 of 5,000 deliveries. Where the spread is longer than a second, no second gets more than
+    """Rounds 1 to 6 of 5,000 deliveries. Where the spread is longer than a second, no second gets more than
     its share."""
     waits = [delay(DEFAULT, attempt, number / 5000) for number in range(5000)]
 
@@ -124,7 +124,6 @@ def test_deliveries_that_failed_together_come_back_over_forty_percent_of_the_del
 
 @pytest.mark.parametrize("attempt", range(1, 7))
 def test_deliveries_with_one_retry_after_are_spread_behind_it(attempt: int) -> None:
-    """Case C81."""
     waits = [failed(attempt, retry_after=60.0, draw=number / 1000) or 0.0 for number in range(1000)]
 
     assert min(waits) == 60

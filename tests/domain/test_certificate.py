@@ -1,4 +1,4 @@
-"""Claims about the names by which a certificate can be a source's (C155)."""
+"""Claims about the names by which a certificate can be a source's."""
 
 from __future__ import annotations
 

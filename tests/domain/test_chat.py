@@ -76,7 +76,7 @@ def test_what_is_no_chats_url_is_refused_with_how_to_write_one(
 ) -> None:
     refused = read_chat(transport, url)
     assert isinstance(refused, Refusal)
-    assert (refused.reason, f"write {transport}://" in refused.detail) == (reason, True)
+    assert (refused.reason, f"{transport}://" in refused.detail) == (reason, True)
 
 
 @given(st.sampled_from(sorted(CHAT_TRANSPORTS)), st.text())

@@ -106,7 +106,7 @@ def test_what_the_specification_or_relay_forbids_is_refused_by_name(attributes: 
 @pytest.mark.parametrize("name", LEAST)
 def test_what_is_required_is_asked_for_by_name(name: str) -> None:
     attributes = {known: value for known, value in LEAST.items() if known != name}
-    with pytest.raises(InvalidCloudEvent, match=f"a non-empty {name}"):
+    with pytest.raises(InvalidCloudEvent, match=rf"\b{name}\b"):
         check_cloudevent(attributes)
 
 

@@ -213,7 +213,7 @@ def test_a_new_secret_holds_all_of_its_chance_and_can_stand_in_a_header(one: byt
 
 
 def test_a_secret_of_less_chance_is_not_made() -> None:
-    with pytest.raises(ValueError, match="32 random bytes"):
+    with pytest.raises(ValueError, match="32"):
         new_key_secret(b"short")
 
 

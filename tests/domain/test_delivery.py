@@ -100,5 +100,5 @@ def test_every_pair_is_either_in_the_table_or_refused_in_words() -> None:
             if (status, by) in MOVES:
                 assert move(status, by) is MOVES[status, by]
             else:
-                with pytest.raises(IllegalMove, match=f"that is {status} cannot {by}"):
+                with pytest.raises(IllegalMove, match=f"(?=.*{status})(?=.*{by})"):
                     move(status, by)

@@ -56,14 +56,13 @@ def test_only_the_allowed_ports_are_reached() -> None:
     two_ports = EgressPolicy(allowed_ports=frozenset({443, 8443}))
     refusal = check_url(two_ports, "https://example.com:6379/")
     assert isinstance(refusal, Refusal)
-    assert (refusal.reason, "443, 8443" in refusal.detail) == (RefusalReason.PORT, True)
+    assert (refusal.reason, "8443" in refusal.detail) == (RefusalReason.PORT, True)
     assert _reason(check_url(two_ports, "https://example.com:8443/")) is None
     assert _reason(check_url(EgressPolicy(allowed_ports=None), "https://example.com:6379/")) is None
     assert _reason(check_url(EgressPolicy(allowed_ports=frozenset()), "https://example.com/")) is RefusalReason.PORT
 
 
 def test_an_address_literal_is_judged_without_any_resolver() -> None:
-    """C27, C28, C30 to C32; by every way of sending: `test_forbidden_addresses`."""
     expected = {
         "https://127.0.0.1/": RefusalReason.LOOPBACK,
         "https://[::1]/admin": RefusalReason.LOOPBACK,

@@ -15,7 +15,7 @@ def test_a_position_is_written_with_two_digits_of_partition() -> None:
 
 
 @settings(max_examples=20)
-@given(st.integers(0, PARTITIONS - 1), st.integers(1, 10**19 - 1))
+@given(st.integers(0, PARTITIONS - 1), st.integers(1, 2**63 - 1))
 def test_a_position_reads_back_as_it_was_written(partition: int, number: int) -> None:
     position = JournalPosition(partition, number)
     assert JournalPosition.parse(str(position)) == position
@@ -36,7 +36,7 @@ def test_what_is_no_position_is_refused() -> None:
         "p07",
         "p\u0660\u0667:1",
     ]:
-        with pytest.raises(ValueError, match="a journal position looks like"):
+        with pytest.raises(ValueError, match=r"p\d\d:\d"):
             JournalPosition.parse(text)
 
 

@@ -38,6 +38,6 @@ def test_each_range_in_the_table_is_refused_for_its_reason_and_opened_by_what_st
         by_range = judge_address(EgressPolicy(allow_cidrs=(network,)), ip) is None
         by_address = judge_address(EgressPolicy(allow_cidrs=(ip_network(ip),)), ip) is None
         assert by_switch is (opened_by == FOR_DEVELOPMENT)
-        assert by_address is (opened_by != "nothing")
+        assert by_address is ("RELAY_EGRESS_ALLOW_CIDRS" in opened_by)
         if reason is not RefusalReason.METADATA:
             assert by_range is (opened_by in (FOR_DEVELOPMENT, BY_RANGE))

@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.schema_examination import DIALECT, MOST_STEPS, InvalidSchema, Work, examine
+from relay.domain.schema_examination import DIALECT, MOST_DEPTH, MOST_STEPS, MOST_WEIGHT, InvalidSchema, Work, examine
 
 TREE = {"type": "object", "properties": {"children": {"type": "array", "items": {"$ref": "#"}}}}
 
@@ -40,7 +40,7 @@ def test_true_and_false_are_schemas(schema: bool) -> None:
 
 @pytest.mark.parametrize("schema", [None, 1, "x", []])
 def test_what_is_no_object_is_refused(schema: object) -> None:
-    assert refusal(schema).detail == "a schema is an object, or true or false"
+    assert refusal(schema).pointer == ""
 
 
 def test_the_weight_is_that_of_the_keywords_and_of_the_values_in_them() -> None:
@@ -104,7 +104,7 @@ def test_no_part_of_a_schema_is_of_another_dialect(
 def test_what_refers_outside_is_refused_where_it_stands(keyword: str, reference: str) -> None:
     fault = refusal({"properties": {"a": {keyword: reference}}})
     assert fault.pointer == f"/properties/a/{keyword}"
-    assert "outside" in fault.detail
+    assert fault.detail != refusal({"$ref": "#/missing"}).detail
 
 
 @pytest.mark.parametrize("reference", ["#/$defs/x", "#x", "#/properties/a/enum/0", "#/items/1", "#/allOf/7", "#/x/y"])
@@ -114,7 +114,7 @@ def test_what_refers_to_no_schema_is_refused(reference: str) -> None:
 
 
 def test_a_reference_is_text() -> None:
-    assert refusal({"$ref": 1}).detail == "a reference is text"
+    assert refusal({"$ref": 1}).pointer == "/$ref"
 
 
 @pytest.mark.parametrize(
@@ -160,7 +160,7 @@ def test_an_id_within_is_refused() -> None:
     ],
 )
 def test_a_circle_that_does_not_go_into_the_data_is_refused(schema: object) -> None:
-    assert "without end" in refusal(schema).detail
+    assert refusal(schema).detail == refusal({"not": {"$ref": "#"}}).detail
 
 
 @pytest.mark.parametrize(
@@ -186,7 +186,7 @@ def test_references_that_double_are_weighed_without_being_written_out(keyword: s
     schema = doubling(60, keyword)
     assert len(json.dumps(schema)) < 6000
     fault = refusal(schema)
-    assert "with all references" in fault.detail
+    assert str(MOST_WEIGHT) in fault.detail.replace(",", "")
     assert re.fullmatch(r"/\$defs/[0-9]+(/\w+/\w+)?", fault.pointer)
 
 
@@ -196,15 +196,15 @@ def test_a_chain_of_references_is_bounded_from_whichever_end_it_is_seen() -> Non
 
     assert examine({"$ref": "#/$defs/0000", "$defs": chain(MOST_STEPS // 2 - 2)}).is_bounded
     for defs in (chain(1000), dict(reversed(chain(1000).items()))):
-        assert "inside each other" in refusal({"$defs": defs}).detail
-        assert "inside each other" in refusal({"$defs": defs, "$ref": "#/$defs/0000"}).detail
+        assert str(MOST_STEPS) in refusal({"$defs": defs}).detail
+        assert str(MOST_STEPS) in refusal({"$defs": defs, "$ref": "#/$defs/0000"}).detail
 
 
 def test_deep_json_is_refused_wherever_it_is() -> None:
     deep: object = 1
     for _ in range(100):
         deep = [deep]
-    assert refusal({"const": deep}).detail == "its JSON is nested more than 64 levels deep"
+    assert str(MOST_DEPTH) in refusal({"const": deep}).detail
 
 
 @pytest.mark.parametrize("schema", [{"properties": []}, {"allOf": {}}, {"items": 1}, {"$defs": 1}, {"pattern": 1}])

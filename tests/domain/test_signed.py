@@ -66,13 +66,13 @@ def test_a_timestamp_inside_the_window_is_fresh(off: int) -> None:
 
 @pytest.mark.parametrize("off", [-WINDOW_SECONDS - 1, WINDOW_SECONDS + 1, -1e9, 1e9])
 def test_a_timestamp_outside_of_the_window_is_refused(off: float) -> None:
-    with pytest.raises(InvalidSignature, match="300 s away"):
+    with pytest.raises(InvalidSignature, match=f"(?=.*Relay-Timestamp)(?=.*{WINDOW_SECONDS})"):
         read(f"v1={code(b'')}", now=NOW + off)
 
 
 @pytest.mark.parametrize("at", ["", "0", "-5", "1.8e9", "0" + AT, f" {AT}", f"{AT} ", f"{AT}, {AT}", "1" * 13, "١٢٣"])
 def test_a_timestamp_has_one_spelling(at: str) -> None:
-    with pytest.raises(InvalidSignature, match="whole Unix seconds"):
+    with pytest.raises(InvalidSignature, match="Relay-Timestamp"):
         read("v1=" + "0" * 64, at=at)
 
 
@@ -81,7 +81,7 @@ NO_SIGNATURES = ["", "v1=", "v1=" + "0" * 63, "v1=" + "0" * 65, "0" * 64, "v2=" 
 
 @pytest.mark.parametrize("signature", NO_SIGNATURES)
 def test_what_is_no_signature_is_refused(signature: str) -> None:
-    with pytest.raises(InvalidSignature, match="64 hexadecimal digits"):
+    with pytest.raises(InvalidSignature, match="Relay-Signature"):
         read(signature)
 
 

@@ -91,7 +91,7 @@ def test_the_profile_none_adds_nothing_and_needs_no_secret() -> None:
 
 def test_a_profile_that_signs_is_not_prepared_without_a_secret() -> None:
     for profile in SIGNING:
-        with pytest.raises(ValueError, match="needs a secret"):
+        with pytest.raises(ValueError, match=str(profile)):
             prepare(profile, ())
 
 
@@ -122,7 +122,7 @@ def test_a_new_secret_suits_every_profile_and_decodes_to_its_entropy() -> None:
 
 
 def test_a_new_secret_takes_all_its_entropy_or_none() -> None:
-    with pytest.raises(ValueError, match="32 random bytes"):
+    with pytest.raises(ValueError, match="32"):
         new_secret(bytes(31))
 
 
@@ -136,17 +136,17 @@ def test_standard_takes_24_to_64_bytes_in_base64() -> None:
 
 
 NO_STANDARD_SECRET = {
-    base64.b64encode(bytes(24)).decode(): "starts with whsec_",
-    "WHSEC_" + base64.b64encode(bytes(24)).decode(): "starts with whsec_",
-    "v1," + _whsec(bytes(24)): "leave out the v1,",
-    "whsec_" + base64.urlsafe_b64encode(b"\xfb" * 24).decode(): "standard alphabet",
-    _whsec(bytes(32)).rstrip("="): "padded",
-    _whsec(bytes(32)) + "==": "padded",
-    _whsec(bytes(32))[:-2] + "B=": "standard alphabet",  # bits that no decoder keeps
-    _whsec(bytes(30))[:20] + " " + _whsec(bytes(30))[20:]: "standard alphabet",
-    "whsec_this is no base64": "standard alphabet",
-    _whsec(bytes(23)): "24 to 64",
-    _whsec(bytes(65)): "24 to 64",
+    base64.b64encode(bytes(24)).decode(): "whsec_",
+    "WHSEC_" + base64.b64encode(bytes(24)).decode(): "whsec_",
+    "v1," + _whsec(bytes(24)): "v1,",
+    "whsec_" + base64.urlsafe_b64encode(b"\xfb" * 24).decode(): r"\+",
+    _whsec(bytes(32)).rstrip("="): "=",
+    _whsec(bytes(32)) + "==": "=",
+    _whsec(bytes(32))[:-2] + "B=": r"\+",  # bits that no decoder keeps
+    _whsec(bytes(30))[:20] + " " + _whsec(bytes(30))[20:]: r"\+",
+    "whsec_this is no base64": r"\+",
+    _whsec(bytes(23)): "24.*64",
+    _whsec(bytes(65)): "24.*64",
 }
 
 NO_SECRET = [
@@ -178,7 +178,7 @@ def test_standard_secrets_are_checked_when_they_are_prepared_too() -> None:
 
 def test_a_secret_that_is_short_endless_or_not_plain_text_is_refused_by_every_profile() -> None:
     for profile, text in itertools.product(SignatureProfile, NO_SECRET):
-        with pytest.raises(InvalidSecret, match="16 to 256 printable ASCII"):
+        with pytest.raises(InvalidSecret, match=r"16.*256"):
             check_secret(profile, text)
 
 

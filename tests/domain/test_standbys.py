@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import re
 
 import pytest
 from hypothesis import given
@@ -37,7 +38,7 @@ def test_a_setting_is_read_as_the_server_reads_it(setting: str, standbys: Standb
 
 @pytest.mark.parametrize("setting", ["ANY 1 (a", 'ANY 1 ("a)', "a b", "ANY 1 ((a))"])
 def test_what_no_server_accepts_is_an_error(setting: str) -> None:
-    with pytest.raises(ValueError, match="list of"):
+    with pytest.raises(ValueError, match=re.escape(setting[-3:-1])):
         read_standbys(setting)
 
 
@@ -61,12 +62,12 @@ def test_a_quorum_of_one_asks_nothing_of_standbys() -> None:
 @pytest.mark.parametrize(
     ("change", "words"),
     [
-        ({"standby_names": ""}, "synchronous_standby_names is empty"),
-        ({"standby_names": "ANY 1 (*)"}, "name the standbys"),
-        ({"standby_names": "ANY 3 (r2, r3)"}, "no commit can ever be confirmed"),
-        ({"levels": ("on", "remote_write")}, "'remote_write'"),
-        ({"levels": ("local",)}, "'local'"),
-        ({"levels": ("on", "off")}, "'off'"),
+        ({"standby_names": ""}, "ANY 1"),
+        ({"standby_names": "ANY 1 (*)"}, "*"),
+        ({"standby_names": "ANY 3 (r2, r3)"}, "3"),
+        ({"levels": ("on", "remote_write")}, "remote_write"),
+        ({"levels": ("local",)}, "local"),
+        ({"levels": ("on", "off")}, "off"),
         ({"fsync": "off"}, "fsync"),
         ({"sees_standbys": False}, "GRANT pg_monitor"),
     ],
@@ -80,7 +81,7 @@ def test_a_weaker_server_is_told_what_to_change(change: dict[str, object], words
 def test_a_quorum_of_three_needs_two_standbys_at_each_commit() -> None:
     found = shortcoming(STRONG, 3)
     assert found is not None
-    assert "needs 2" in found
+    assert "ANY 2" in found
     assert shortcoming(dataclasses.replace(STRONG, standby_names="ANY 2 (r2, r3)"), 3) is None
 
 

@@ -11,7 +11,6 @@ from tests.support.odd_urls import REFUSED, TAKEN
 
 
 def test_a_spelling_that_two_parsers_could_read_differently_is_refused_with_its_reason() -> None:
-    """C21, C45."""
     read = {url: read_target(url) for url in REFUSED}
     assert {
         url: reading.reason if isinstance(reading, Refusal) else reading for url, reading in read.items()

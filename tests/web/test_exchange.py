@@ -117,8 +117,11 @@ async def test_a_body_that_stalls_is_given_up() -> None:
     assert task.cancelling() == 0
 
 
-async def test_a_stalled_body_does_not_end_the_wait_for_one_that_began_later() -> None:
-    reader = BodyReader(LIMIT, seconds=1.5, sweep_seconds=0.01)
+async def test_a_stalled_body_does_not_end_the_wait_for_one_that_began_later(monkeypatch: pytest.MonkeyPatch) -> None:
+    loop, skipped = asyncio.get_running_loop(), 0.0
+    real_time = loop.time
+    monkeypatch.setattr(loop, "time", lambda: real_time() + skipped)
+    reader = BodyReader(LIMIT, seconds=1_000.0, sweep_seconds=0.01)
     begun, go_on = asyncio.Event(), asyncio.Event()
 
     async def slow() -> Message:
@@ -127,10 +130,12 @@ async def test_a_stalled_body_does_not_end_the_wait_for_one_that_began_later() -
         return {"type": "http.request", "body": b"late", "more_body": False}
 
     stalled = asyncio.create_task(reader.read(chunked(never)))
-    async with asyncio.timeout(10):
-        await asyncio.wait([stalled], timeout=1.2)  # it is about to be given up
+    async with asyncio.timeout(1_230):
+        await asyncio.sleep(0)
+        skipped = 600.0
         in_time = asyncio.create_task(reader.read(chunked(slow)))
         await begun.wait()
+        skipped = 1_200.0
         with pytest.raises(Refused):
             await stalled
         go_on.set()
@@ -165,11 +170,10 @@ async def test_an_answer_before_the_body_has_ended_goes_out_whole_and_closes_the
     assert intake.ended
 
 
-async def test_a_client_that_goes_on_for_ever_is_cut_off(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(exchange, "DISCARD_SECONDS", 0.01)
+async def test_a_client_that_goes_on_for_ever_is_cut_off() -> None:
     sent = Sent()
     async with asyncio.timeout(10):
-        await send_answer(Answer(415, b"application/json", b"{}"), chunked(never), sent)
+        await send_answer(Answer(415, b"application/json", b"{}"), chunked(never), sent, discard_seconds=0.01)
     assert sent.messages[-1] == {"type": "http.response.body", "body": b""}
 
 

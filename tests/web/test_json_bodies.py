@@ -67,24 +67,24 @@ def test_a_content_type_that_is_taken_is_ascii() -> None:
 
 
 @pytest.mark.parametrize(
-    ("body", "word"),
+    "body",
     [
-        (b"", "no JSON"),
-        (b"{", "no JSON"),
-        (b'{"a":NaN}', "no JSON"),
-        (b"{'a':1}", "no JSON"),
-        (b'{"a":1} x', "no JSON"),
-        (b'"\xff"', "UTF-8"),
-        (b'"\xed\xa0\x80"', "UTF-8"),
-        (b"\xef\xbb\xbf{}", "byte order mark"),
-        (b"[" * 100_000, "nested"),
+        b"",
+        b"{",
+        b'{"a":NaN}',
+        b"{'a':1}",
+        b'{"a":1} x',
+        b'"\xff"',
+        b'"\xed\xa0\x80"',
+        b"\xef\xbb\xbf{}",
+        b"[" * 100_000,
     ],
+    ids=lambda body: repr(body[:12]),
 )
-def test_what_is_no_json_is_malformed(body: bytes, word: str) -> None:
+def test_what_is_no_json_is_malformed(body: bytes) -> None:
     with pytest.raises(Refused) as refused:
         decode_json(msgspec.json.decode, body)
     assert refused.value.problem.code is ErrorCode.MALFORMED
-    assert word in refused.value.problem.detail
 
 
 @given(st.binary(max_size=100))

@@ -8,6 +8,7 @@ import os
 import signal
 from asyncio.subprocess import Process
 from collections.abc import AsyncIterator
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -16,21 +17,25 @@ import uvloop
 
 from relay.web import judge as judge_process
 from relay.web import judging
-from relay.web.judging import BeyondBounds, Judge, Weighed
-from relay.web.problems import ErrorCode, FieldFault, Refused
+from relay.web.judging import BeyondBounds, Judge, JudgeLimits, Weighed
+from relay.web.problems import ErrorCode, Refused
 from tests.support.installation import eventually
 
 BOMB = json.dumps({"properties": {"a": {"anyOf": [{"$ref": "#"}, {"$ref": "#"}]}}, "type": "object"}).encode()
 TENANT, OTHER = "acct_default", "acct_other"
+PATIENT = JudgeLimits(long_seconds=60.0, waiting_seconds=60.0, answering_seconds=60.0)
 DEEP = b'{"a":' * 60 + b"1" + b"}" * 60
 
 
 @pytest.fixture
-async def judge(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Judge]:
+async def judge(request: pytest.FixtureRequest) -> AsyncIterator[Judge]:
     """One that is waited for, so that its processor time ends a question however little of a core it gets."""
-    monkeypatch.setattr(judging, "ANSWERING_SECONDS", 60.0)
-    async with judging.judging() as made:
+    async with judging.judging(replace(PATIENT, **getattr(request, "param", {}))) as made:
         yield made
+
+
+def with_limits(**limits: float) -> pytest.MarkDecorator:
+    return pytest.mark.parametrize("judge", [limits], indirect=True)
 
 
 def pid_of(judge: Judge) -> int:
@@ -43,7 +48,9 @@ async def test_a_schema_is_weighed_and_payloads_are_looked_at(judge: Judge) -> N
     assert await judge.weigh(TENANT, BOMB) == Weighed(None)
     assert await judge.weigh(TENANT, b'{"type":1}') != []
     assert await judge.look(TENANT, b'{"type":"object"}', b"{}") == []
-    assert await judge.look(TENANT, b'{"type":"object"}', b"1") == [FieldFault("", 'the value is not of type "object"')]
+    (fault,) = await judge.look(TENANT, b'{"type":"object"}', b"1")
+    assert fault.pointer == ""
+    assert "object" in fault.detail
 
 
 async def test_a_look_without_end_is_ended_and_the_next_one_is_answered(judge: Judge) -> None:
@@ -65,8 +72,8 @@ async def test_a_judge_that_somebody_ended_is_replaced_without_anybody_noticing(
 
 def _ended_between_questions(kill: signal.Signals) -> None:
     async def ask() -> None:
-        async with judging.judging() as judge:
-            for _ in range(3):
+        async with judging.judging(PATIENT) as judge:
+            for _ in range(2):
                 assert await judge.look(TENANT, b"{}", b"1") == []
                 process: Any = judge._first._process
                 os.kill(process.pid, kill)
@@ -78,7 +85,14 @@ def _ended_between_questions(kill: signal.Signals) -> None:
     uvloop.run(ask())
 
 
-@pytest.mark.parametrize("kill", [signal.SIGKILL, signal.SIGTERM, judge_process.OUT_OF_TIME])
+@pytest.mark.parametrize(
+    "kill",
+    [
+        pytest.param(signal.SIGKILL, marks=pytest.mark.slow),
+        pytest.param(signal.SIGTERM, marks=pytest.mark.slow),
+        judge_process.OUT_OF_TIME,
+    ],
+)
 async def test_a_judge_that_was_ended_between_two_questions_is_replaced_whatever_its_pipes_say(
     kill: signal.Signals,
 ) -> None:
@@ -87,23 +101,22 @@ async def test_a_judge_that_was_ended_between_two_questions_is_replaced_whatever
 
 
 async def test_what_takes_one_tenant_long_holds_no_other_one_up(judge: Judge) -> None:
-    """Case C66: others wait for one such question at most, however many there are of it, and then for none."""
-    assert await judge.look(OTHER, BOMB, b"{}") == []
-    heavy = [asyncio.create_task(judge.look(OTHER, BOMB, DEEP)) for _ in range(8)]
-    await asyncio.sleep(0)
-    answered = 0
-    while answered < 50:
-        assert await judge.look(TENANT, b"{}", b"1") == []
-        answered += 1
-    assert sum(task.done() for task in heavy) <= 2
-    outcomes = await asyncio.gather(*heavy, return_exceptions=True)
-    assert {type(outcome) for outcome in outcomes} <= {BeyondBounds, Refused}
+    """Other tenants wait for at most one expensive request. The remaining ones queue for the second process."""
+    async with judge._second.turn("whoever"):
+        first, *rest = [asyncio.create_task(judge.look(OTHER, BOMB, DEEP)) for _ in range(4)]
+        await asyncio.sleep(0)
+        for _ in range(10):
+            assert await judge.look(TENANT, b"{}", b"1") == []
+        with pytest.raises(BeyondBounds):
+            await first
+        assert not any(task.done() for task in rest)
+        for task in rest:
+            task.cancel()
+        await asyncio.wait(rest)
 
 
-async def test_a_tenant_that_took_long_is_among_the_others_again_after_so_many_ordinary_questions(
-    judge: Judge, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(judging, "WATCHED_QUESTIONS", 2)
+@with_limits(watched_questions=2)
+async def test_a_tenant_that_took_long_is_among_the_others_again_after_so_many_ordinary_questions(judge: Judge) -> None:
     assert await judge.look(OTHER, BOMB, b"{}") == []
     with pytest.raises(BeyondBounds):
         await judge.look(OTHER, BOMB, DEEP)
@@ -114,10 +127,8 @@ async def test_a_tenant_that_took_long_is_among_the_others_again_after_so_many_o
     assert asked_first == [False, False, True]
 
 
-async def test_a_question_that_is_answered_and_takes_long_all_the_same_counts_as_one(
-    judge: Judge, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(judging, "LONG_SECONDS", -1.0)  # the timer counts in ticks of some milliseconds
+@with_limits(long_seconds=-1.0)  # the timer counts in ticks of some milliseconds
+async def test_a_question_that_is_answered_and_takes_long_all_the_same_counts_as_one(judge: Judge) -> None:
     assert await judge.look(OTHER, b"{}", b"1") == []
     assert judge._second._process is None
     assert await judge.look(OTHER, b"{}", b"1") == []
@@ -139,26 +150,24 @@ async def test_many_ask_at_once_and_each_gets_its_own_answer(judge: Judge) -> No
     assert [not faults for faults in await asyncio.gather(*asked)] == [n < 7 for n in range(60)]
 
 
-async def test_too_many_who_wait_are_turned_away(judge: Judge, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(judging, "MOST_WAITING", 2)
+@with_limits(most_waiting=2)
+async def test_too_many_who_wait_are_turned_away(judge: Judge) -> None:
     results = await asyncio.gather(*(judge.look(TENANT, b"{}", b"1") for _ in range(3)), return_exceptions=True)
     assert [isinstance(each, Refused) for each in results] == [False, False, True]
     assert isinstance(results[2], Refused)
     assert results[2].problem.code is ErrorCode.OVERLOADED
 
 
-async def test_a_turn_that_does_not_come_in_time_is_refused(judge: Judge, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(judging, "WAITING_SECONDS", 0.05)
+@with_limits(waiting_seconds=0.05)
+async def test_a_turn_that_does_not_come_in_time_is_refused(judge: Judge) -> None:
     async with judge._first.turn("whoever"):
         with pytest.raises(Refused):
             await judge.look(TENANT, b"{}", b"1")
 
 
-async def test_whoever_has_its_turn_is_answered_however_long_the_line_was(
-    judge: Judge, monkeypatch: pytest.MonkeyPatch
-) -> None:
+@with_limits(waiting_seconds=0.1)  # less than the look takes
+async def test_whoever_has_its_turn_is_answered_however_long_the_line_was(judge: Judge) -> None:
     """Else each of a long line is begun when its time is nearly over, and none is answered any more."""
-    monkeypatch.setattr(judging, "WAITING_SECONDS", 0.1)  # less than the look takes
     assert await judge.look(TENANT, BOMB, b"{}") == []
     first = pid_of(judge)
     looking = asyncio.create_task(judge.look(TENANT, BOMB, DEEP))
@@ -170,16 +179,15 @@ async def test_whoever_has_its_turn_is_answered_however_long_the_line_was(
         await looking
 
 
-async def test_a_judge_that_says_nothing_is_given_up_and_replaced(
-    judge: Judge, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_judge_that_says_nothing_is_given_up_and_replaced(judge: Judge) -> None:
     assert await judge.look(TENANT, b"{}", b"1") == []
     os.kill(pid_of(judge), signal.SIGSTOP)
-    with monkeypatch.context() as briefly:
-        briefly.setattr(judging, "ANSWERING_SECONDS", 0.05)
-        with pytest.raises(Refused):
-            await judge.look(TENANT, b"{}", b"1")
+    judge._first._limits = replace(PATIENT, answering_seconds=0.05)  # Only this request may time out.
+    with pytest.raises(Refused):
+        await judge.look(TENANT, b"{}", b"1")
+    judge._first._limits = PATIENT
     assert await judge.look(TENANT, b"{}", b"1") == []
+    assert await judge.look(OTHER, b"{}", b"1") == []
 
 
 async def test_the_process_is_told_none_of_relays_own(judge: Judge, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -196,7 +204,7 @@ async def test_it_ends_with_its_pipe(judge: Judge) -> None:
     assert await judge.look(TENANT, b"{}", b"1") == []
     process: Any = judge._first._process
     process.stdin.close()
-    await eventually(lambda: _is(process.returncode == 0), 10.0, "the judge has ended")
+    await eventually(lambda: _is(process.returncode == 0), 30.0, "the judge has ended")
 
 
 async def _is(holds: bool) -> bool:

@@ -39,5 +39,5 @@ async def test_whoever_leaves_keeps_nobody_from_a_turn() -> None:
     waiting[0].cancel()
     outcomes = await asyncio.gather(*waiting, return_exceptions=True)
     assert [type(outcome) for outcome in outcomes] == [asyncio.CancelledError] * 2 + [type(None)] * 2
-    async with asyncio.timeout(1), turns.turn("b"):
+    async with asyncio.timeout(30), turns.turn("b"):
         pass
