@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import os
 
-import pytest
-
 from relay.loadtest.accounting import child_seconds, machine_seconds, tree_seconds
 from relay.loadtest.children import child
 from relay.loadtest.installation import sink_url
@@ -14,9 +12,9 @@ from relay.loadtest.installation import sink_url
 def test_a_child_is_found_by_its_arguments_and_no_other_process_is() -> None:
     with child("relay.loadtest.sink", "--capacity", "17") as sink:
         sink_url(sink)
-        assert child_seconds("relay.loadtest.sink", "--capacity", "17") == pytest.approx(
-            tree_seconds(sink.pid), abs=0.1
-        )
+        before = tree_seconds(sink.pid)
+        found = child_seconds("relay.loadtest.sink", "--capacity", "17")
+        assert 0 < before <= found <= tree_seconds(sink.pid)
         assert child_seconds("--capacity", "1") is None
     assert child_seconds("relay.loadtest.sink", "--capacity", "17") is None
 

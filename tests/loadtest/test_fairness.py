@@ -8,6 +8,7 @@ import pytest
 
 from relay.loadtest.fairness import WANTED_RATIO, Plan, Report, Round, as_json, text
 from relay.loadtest.steady import Load, Steady
+from tests.loadtest.texts import has_line_with, wording
 
 PLAN = Plan(rate=200, seconds=10, healthy=100, owed=10_000, dead=90, rounds=3, payload_bytes=500)
 LOAD = Load(200, 10, 100, 500, gateways=1, dispatchers=1, in_turn=True)
@@ -41,11 +42,12 @@ def test_the_target_is_met_up_to_and_with_its_own_value(p99: float, met: bool) -
 
 
 def test_a_person_reads_the_verdict_beside_how_busy_the_machine_was() -> None:
-    assert text(report(12.0)).endswith("wanted: p99 at most 1.5 x alone: 1.2 x, met (load 0.5 on 2 cores before)")
+    assert has_line_with(text(report(12.0)), WANTED_RATIO, 1.2, 0.5, 2)
+    assert wording(text(report(12.0))) != wording(text(report(16.0)))
 
 
 def test_answers_losses_and_duplicates_of_all_loads_are_added_up() -> None:
-    assert "6,000 x 202; lost 3, duplicates 6" in text(report(12.0)).splitlines()
+    assert has_line_with(text(report(12.0)), 6_000, 202, 3, 6)
 
 
 def test_a_program_reads_all_that_was_measured_and_the_verdict() -> None:

@@ -8,6 +8,7 @@ import pytest
 
 from relay.loadtest.backlog import Shape
 from relay.loadtest.fanout import Cost, Plan, Report, Round, as_json, text
+from tests.loadtest.texts import has_line_with, wording
 
 PLAN = Plan(endpoints=1_000, events=20, workers=4, rounds=3)
 
@@ -28,7 +29,8 @@ def test_the_clock_and_the_processor_both_decide(clock: float, processor: float,
 
 
 def test_a_person_reads_the_verdict() -> None:
-    assert text(report((110, 120))).endswith("wanted: at most 1.5 x: 1.1 x on the clock, 1.2 x of the processor, met")
+    assert has_line_with(text(report((110, 120))), 1.5, 1.1, 1.2)
+    assert wording(text(report((110, 120)))) != wording(text(report((110, 160))))
 
 
 def test_a_program_reads_the_verdict() -> None:

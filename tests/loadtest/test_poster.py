@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 
 import pytest
 
-from relay.loadtest import poster
 from relay.loadtest.poster import CONNECTION_LOST, NO_HTTP, TIMED_OUT, Poster, request
 
 OK = b"HTTP/1.1 202 Accepted\r\nContent-Length: 3\r\n\r\nyes"
@@ -57,12 +57,12 @@ class Server:
 
 
 @asynccontextmanager
-async def posting(serve: Serve) -> AsyncIterator[tuple[Poster, Told, Server]]:
+async def posting(serve: Serve, **options: int) -> AsyncIterator[tuple[Poster, Told, Server]]:
     """A poster before such a server."""
     server, told = Server(serve), Told()
     listening = await asyncio.start_server(server, "127.0.0.1", 0)
     server.url = f"http://127.0.0.1:{listening.sockets[0].getsockname()[1]}/v1/events"
-    made = Poster(server.url, told, timeout_seconds=PROMPT)
+    made = Poster(server.url, told, timeout_seconds=PROMPT, **options)
     try:
         yield made, told, server
     finally:
@@ -114,29 +114,25 @@ async def test_a_post_waits_for_no_other_ones_answer() -> None:
         assert [place for place, _, _ in await told.until(5)] == list(range(5))
 
 
-async def test_past_the_bound_of_connections_posts_wait_for_one(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(poster, "CONNECTIONS", 2)
-
+async def test_past_the_bound_of_connections_posts_wait_for_one() -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         while True:
             await asked(reader)
             writer.write(OK)
 
-    async with posting(serve) as (made, told, server):
+    async with posting(serve, connections=2) as (made, told, server):
         for place in range(20):
             made.post(place, post(server))
         assert [answer for _, answer, _ in await told.until(20)] == ["202"] * 20
         assert server.connections <= 2
 
 
-async def test_what_waits_gets_another_connection_where_the_server_closes_them(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(poster, "CONNECTIONS", 1)
-
+async def test_what_waits_gets_another_connection_where_the_server_closes_them() -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await asked(reader)
         writer.write(CLOSING)
 
-    async with posting(serve) as (made, told, server):
+    async with posting(serve, connections=1) as (made, told, server):
         for place in range(4):
             made.post(place, post(server))
         assert await told.until(4) == [(place, "503", b"no") for place in range(4)]
@@ -199,18 +195,16 @@ async def test_a_bug_of_whoever_hears_of_an_answer_is_no_other_posts_fault() -> 
     assert bugs == ["a bug"]
 
 
-async def test_what_gets_no_connection_in_time_is_given_up(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(poster, "CONNECTIONS", 0)
-
+async def test_what_gets_no_connection_in_time_is_given_up() -> None:
     async def serve(_: asyncio.StreamReader, __: asyncio.StreamWriter) -> None:
         raise AssertionError("nobody connects")
 
-    async with posting(serve) as (made, told, server):
+    async with posting(serve, connections=0) as (made, told, server):
+        before = time.monotonic()
         made.post(0, post(server))
-        now = asyncio.get_running_loop().time()
-        made.sweep(now + PROMPT - 5.0)
+        made.sweep(before + PROMPT - 1.0)
         assert told.of == []
-        made.sweep(now + PROMPT + 5.0)
+        made.sweep(time.monotonic() + PROMPT + 1.0)
         assert told.of == [(0, TIMED_OUT, b"")]
 
 
@@ -223,11 +217,11 @@ async def test_what_is_not_answered_in_time_is_given_up() -> None:
         await reader.read()
 
     async with posting(serve) as (made, told, server):
+        before = time.monotonic()
         made.post(0, post(server))
         async with asyncio.timeout(PROMPT):
             await heard.wait()
-        now = asyncio.get_running_loop().time()
-        made.sweep(now + PROMPT - 5.0)
+        made.sweep(before + PROMPT - 1.0)
         assert told.of == []
-        made.sweep(now + PROMPT + 5.0)
+        made.sweep(time.monotonic() + PROMPT + 1.0)
         assert told.of == [(0, TIMED_OUT, b"")]

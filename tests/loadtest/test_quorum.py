@@ -8,6 +8,7 @@ import pytest
 from relay.loadtest.quorum import GOAL_MS, WANTED_MS, Plan, Report, as_json, text
 from relay.loadtest.quorum_floor import Floor
 from relay.loadtest.steady import Load, Steady
+from tests.loadtest.texts import has_line_with, wording
 
 
 def times(p50: float, p99: float) -> dict[str, float]:
@@ -40,20 +41,17 @@ def test_the_target_is_met_up_to_and_with_its_own_value(p99: float, met: bool) -
 
 
 def test_a_person_reads_the_target_and_whether_it_was_met() -> None:
-    assert text(report(20.0)).endswith("wanted: p99 of the 202 at most 30 ms (goal 12 ms): 20.0 ms, met")
-    assert text(report(45.0)).endswith("45.0 ms, missed")
+    assert has_line_with(text(report(20.0)), WANTED_MS, GOAL_MS, 20)
+    assert wording(text(report(20.0))) != wording(text(report(45.0)))
 
 
 def test_a_busy_machine_is_told_beside_the_verdict() -> None:
-    assert text(report(45.0, busy=3.0)).endswith("missed; the machine was not quiet before (load 3.0 on 2 cores)")
+    assert has_line_with(text(report(45.0, busy=3.5)), 3.5, 2)
+    assert wording(text(report(45.0, busy=3.5))) != wording(text(report(45.0)))
 
 
 def test_answers_losses_and_duplicates_are_shown_of_both_loads() -> None:
-    lines = text(report()).splitlines()
-    for machines in ("1 machine:", "2 machines:"):
-        assert any(line.startswith(f"{machines} 14,990 x 202, 10 x 503; lost 3, duplicates 4;") for line in lines), (
-            machines
-        )
+    assert sum(has_line_with(line, 14_990, 202, 10, 503, 3, 4) for line in text(report()).splitlines()) == 2
 
 
 def test_a_program_reads_all_that_was_measured_and_the_verdict() -> None:

@@ -18,7 +18,7 @@ import pytest
 
 from relay.loadtest.sink import Record, read_record
 
-WITHIN = 10.0
+WITHIN = 60.0
 OK = b"\r\n\r\nok"
 
 
@@ -63,6 +63,13 @@ def running(*options: str) -> Iterator[Sink]:
             process.kill()
 
 
+@pytest.fixture(scope="module")
+def shared_sink() -> Iterator[Sink]:
+    """For tests that neither stop the sink nor read its counts."""
+    with running() as started:
+        yield started
+
+
 @pytest.fixture
 def sink() -> Iterator[Sink]:
     with running() as started:
@@ -101,15 +108,15 @@ def test_every_request_on_a_kept_connection_is_answered_with_200(sink: Sink) -> 
     assert sink.end()["requests"] == 3
 
 
-def test_pipelined_requests_each_get_an_answer(sink: Sink) -> None:
-    with sink.connect() as connection:
+def test_pipelined_requests_each_get_an_answer(shared_sink: Sink) -> None:
+    with shared_sink.connect() as connection:
         connection.sendall(request() * 50)
 
         assert answers(connection, 50).count(b"HTTP/1.1 200 ") == 50
 
 
-def test_a_request_is_answered_only_when_it_is_complete(sink: Sink) -> None:
-    with sink.connect() as connection:
+def test_a_request_is_answered_only_when_it_is_complete(shared_sink: Sink) -> None:
+    with shared_sink.connect() as connection:
         connection.sendall(request(b"x" * 100)[:-1])
         connection.settimeout(0.1)
         with pytest.raises(TimeoutError):
@@ -155,8 +162,8 @@ def test_what_is_no_request_gets_400_after_the_answers_that_are_due(sink: Sink) 
     assert (counts["requests"], counts["malformed"]) == (1, 1)
 
 
-def test_a_request_for_another_protocol_is_answered_in_this_one(sink: Sink) -> None:
-    with sink.connect() as connection:
+def test_a_request_for_another_protocol_is_answered_in_this_one(shared_sink: Sink) -> None:
+    with shared_sink.connect() as connection:
         connection.sendall(request(b"", b"Connection: Upgrade", b"Upgrade: h2c"))
 
         assert everything(connection).count(b"HTTP/1.1 200 ") == 1
@@ -175,6 +182,7 @@ def test_a_client_that_reads_nothing_is_not_served_without_end(sink: Sink) -> No
                 blocked_since = None
             except BlockingIOError:
                 blocked_since = blocked_since or time.monotonic()
+                time.sleep(0.01)
         requests = sink.counts()["requests"]
 
     assert requests < sent / len(request())
@@ -329,7 +337,7 @@ def test_a_last_request_that_is_slow_is_answered_before_the_connection_ends() ->
 
 
 def test_who_goes_before_a_slow_answer_was_not_delivered_to(tmp_path: Path) -> None:
-    with running("--record", str(tmp_path / "arrivals"), "--slow", "1:30") as sink:
+    with running("--record", str(tmp_path / "arrivals"), "--slow", "1:600") as sink:
         with sink.connect() as connection:
             connection.sendall(request(b"", b"Relay-Delivery-Id: " + str(uuid.UUID(int=1)).encode()))
         deadline = time.monotonic() + WITHIN

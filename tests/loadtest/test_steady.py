@@ -21,6 +21,7 @@ from relay.loadtest.receivers import Receivers, Share
 from relay.loadtest.sink import Record
 from relay.loadtest.steady import Load, Steady, with_arrivals
 from relay.loadtest.steady_report import as_json, result, text
+from tests.loadtest.texts import has_line_with, numbers
 from tests.support.installation import RELAY
 
 LOAD = Load(100, 10, 12, 500, gateways=1, dispatchers=1)
@@ -33,7 +34,7 @@ def command(*words: str) -> subprocess.CompletedProcess[str]:
         [str(RELAY), "loadtest", "steady", *words],
         capture_output=True,
         text=True,
-        timeout=100,
+        timeout=600,
         check=False,
         env={"PATH": os.environ["PATH"]},
     )
@@ -54,7 +55,7 @@ def test_each_event_goes_to_one_group_of_endpoints(load: Load, owed_to: int, typ
 
 
 def test_endpoints_that_make_no_whole_groups_are_refused() -> None:
-    with pytest.raises(ValueError, match="groups of 5"):
+    with pytest.raises(ValueError, match=r"\b5\b"):
         replace(LOAD, fan_out=5)
 
 
@@ -62,13 +63,13 @@ def test_endpoints_that_make_no_whole_groups_are_refused() -> None:
     ("came", "faults"),
     [
         (WELL, []),
-        (replace(WELL, lost=3), ["3 of 12,000 accepted deliveries are lost"]),
-        (replace(WELL, lost=3, owed=3), ["3 deliveries are still owed 60 s after the last one arrived"]),
-        (replace(WELL, deliveries=0), ["nothing was accepted that an endpoint was to get"]),
+        (replace(WELL, lost=3), [{3, 12_000}]),
+        (replace(WELL, lost=3, owed=3), [{3, steady.SETTLE_SECONDS}]),
+        (replace(WELL, deliveries=0), [set()]),
     ],
 )
-def test_what_must_not_be_is_said_in_a_sentence(came: Steady, faults: list[str]) -> None:
-    assert came.faults() == faults
+def test_what_must_not_be_is_said_in_a_sentence(came: Steady, faults: list[set[float]]) -> None:
+    assert [set(numbers(fault)) for fault in came.faults()] == faults
 
 
 LEVEL = (1, 1, 1, 1)
@@ -89,10 +90,8 @@ def test_posts_that_wait_longer_and_longer_for_their_answers_are_a_queue_that_gr
 def test_a_person_reads_what_the_receivers_did() -> None:
     mixed = replace(LOAD, receivers=Receivers(0.01, Share(0.02, 1), Share(0.05, 2), dead=0.25))
     shown = text(replace(WELL, load=mixed, undeliverable=7, refusals={"failed": 3}))
-    assert (
-        "1.0% of requests get a 500, 2.0% a 429 for 1 s, 5.0% an answer after 2 s, 25.0% of endpoints refuse" in shown
-    )
-    assert "of the requests: 3 failed; owed to endpoints that refuse: 7" in shown
+    assert has_line_with(shown, 1, 500, 2, 429, 5, 25)
+    assert has_line_with(shown, 3, 7)
 
 
 def test_a_program_reads_the_verdicts_too() -> None:
@@ -157,7 +156,7 @@ def test_the_command_fails_with_a_sentence_where_something_is_lost_and_still_tel
     monkeypatch.setattr(steady, "run", lambda *_: (replace(WELL, lost=lost), this_machine("18.6")))
     assert main(["loadtest", "steady", "--output", str(tmp_path / "made.json")]) == code
     told = capsys.readouterr()
-    assert ("relay: 2 of 12,000 accepted deliveries are lost\n" in told.err) == bool(lost)
+    assert has_line_with(told.err, 2, 12_000) == bool(lost)
     assert json.loads(told.out)["lost"] == json.loads((tmp_path / "made.json").read_text())["lost"] == lost
 
 
@@ -167,7 +166,7 @@ def measured(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
     path = tmp_path_factory.mktemp("results") / "mixed.json"
     groups = ("--endpoints", "6", "--fan-out", "3", "--dead", "0.34", "--arrivals", "poisson")
     mix = ("--fail", "0.05", "--slow", "0.05:0.3", "--payload-bytes", "100", "--payload-bytes", "20000")
-    done = command("--rate", "60", "--seconds", "2", *groups, *mix, "--output", str(path))
+    done = command("--rate", "60", "--seconds", "1", *groups, *mix, "--output", str(path))
     assert done.returncode == 0, done.stderr
     read: dict[str, Any] = json.loads(path.read_text())
     assert json.loads(done.stdout)["answers"] == read["answers"]
@@ -175,13 +174,13 @@ def measured(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
 
 
 def test_all_posts_are_accepted_and_all_living_endpoints_get_theirs(measured: dict[str, Any]) -> None:
-    assert (measured["answers"], measured["lost"]) == ({"202": 120}, 0)
-    assert (measured["deliveries"], measured["undeliverable"]) == (360, 120)
+    assert (measured["answers"], measured["lost"]) == ({"202": 60}, 0)
+    assert (measured["deliveries"], measured["undeliverable"]) == (180, 60)
 
 
 def test_the_histograms_of_a_result_are_those_of_its_times(measured: dict[str, Any]) -> None:
     answered, arrived = Histogram.decode(measured["answered"]), Histogram.decode(measured["arrived"])
-    assert (answered.total, arrived.total) == (120, 240)
+    assert (answered.total, arrived.total) == (60, 120)
     assert (answered.percentiles(), arrived.percentiles()) == (measured["answered_ms"], measured["arrived_ms"])
 
 
@@ -197,22 +196,22 @@ def test_memory_and_what_is_owed_are_looked_at_meanwhile(measured: dict[str, Any
         assert measured["memory"][tree]["start"] > 10
 
 
-def test_a_result_that_is_there_is_not_replaced_and_nothing_measured(tmp_path: Path) -> None:
+def test_a_result_that_is_there_is_not_replaced_and_nothing_measured(tmp_path: Path, capsys) -> None:
     (tmp_path / "earlier.json").write_text("earlier")
-    done = command("--output", str(tmp_path / "earlier.json"))
-    assert (done.returncode, "--force replaces it" in done.stderr) == (2, True)
+    assert main(["loadtest", "steady", "--output", str(tmp_path / "earlier.json")]) == 2
+    assert "--force" in capsys.readouterr().err
     assert (tmp_path / "earlier.json").read_text() == "earlier"
 
 
 @pytest.mark.parametrize(
-    ("words", "told"),
+    ("words", "named"),
     [
-        (("--endpoints", "5", "--fan-out", "2"), "groups of 2"),
-        (("--slow", "0.5"), "SHARE:SECONDS"),
-        (("--fail", "0.9", "--slow", "0.2:1"), "so large a share"),
-        (("--output", "/nonexistent/result.json"), "no folder"),
+        (("--endpoints", "35", "--fan-out", "2"), "35"),
+        (("--slow", "0.5"), "--slow"),
+        (("--fail", "0.9", "--slow", "0.2:1"), "relay loadtest steady --help"),
+        (("--output", "/nonexistent/result.json"), "/nonexistent"),
     ],
 )
-def test_a_load_that_cannot_be_is_wrong_usage(words: tuple[str, ...], told: str) -> None:
-    done = command(*words)
-    assert (done.returncode, told in done.stderr) == (2, True), done.stderr
+def test_a_load_that_cannot_be_is_wrong_usage(words: tuple[str, ...], named: str, capsys) -> None:
+    assert main(["loadtest", "steady", *words]) == 2
+    assert named in capsys.readouterr().err

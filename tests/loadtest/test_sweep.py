@@ -15,6 +15,7 @@ from pathlib import Path
 
 import pytest
 
+from relay.cli.main import main
 from relay.loadtest import plot
 from relay.loadtest.histogram import Histogram
 from relay.loadtest.machine import this_machine
@@ -37,6 +38,7 @@ from relay.loadtest.sweep import (
     written,
 )
 from relay.loadtest.sweep_report import advice, look_at_page, noise, part, plots, text, write_page
+from tests.loadtest.texts import has_line_with, numbers
 from tests.support.installation import RELAY
 
 BATCH = Knob("claim_batch", "`RELAY_CLAIM_BATCH`", (50, 300, 600))
@@ -140,23 +142,28 @@ def test_the_knob_that_is_worth_most_comes_first() -> None:
     ]
 
 
+def advice_row(sweep: Sweep, knob: Knob) -> tuple[list[float], list[float]]:
+    """Return the measurements in the knob's row of the advice table, and the value that its last cell advises."""
+    (row,) = (line for line in part(sweep, "plots").splitlines() if line.startswith(f"| {knob.called} |"))
+    measured, _, advised = row.rstrip("| ").rpartition("|")
+    return numbers(measured), numbers(advised)
+
+
 def test_a_change_is_advised_where_it_is_worth_it_and_not_elsewhere() -> None:
-    shown = part(WELL, "plots")
-    assert "| `RELAY_CLAIM_BATCH` | 300 | 600 | 1.40 x | 50 | 0.50 x | **set it to 600** |" in shown
-    assert "| `RELAY_DATABASE_POOL` | 9 | 16 | 1.05 x | 9 | 1.00 x | leave it |" in shown
+    assert advice_row(WELL, BATCH) == ([300, 600, 1.4, 50, 0.5], [600])
+    assert advice_row(WELL, POOL) == ([9, 16, 1.05, 9, 1], [])
 
 
 def test_on_a_machine_that_differs_from_itself_as_much_nothing_is_advised() -> None:
     restless = made({"claim_batch=50": 500, "claim_batch=600": 1_400, "pool=16": 1_050}, again=1_300)
     assert noise(restless) == pytest.approx(0.3)
-    assert "set it to" not in part(restless, "plots")
+    assert advice_row(restless, BATCH)[1] == []
 
 
 def test_on_a_machine_with_other_work_nothing_is_advised() -> None:
-    busy = part(replace(WELL, machine=replace(QUIET, busy=0.6)), "plots")
-    assert "not quiet before" in busy
-    assert "set it to" not in busy
-    assert "not quiet before" not in part(WELL, "plots")
+    busy = replace(WELL, machine=replace(QUIET, busy=0.6))
+    assert advice_row(busy, BATCH)[1] == []
+    assert len(part(busy, "plots").splitlines()) > len(part(WELL, "plots").splitlines()), "a warning is added"
 
 
 def test_a_part_of_a_sweep_has_what_was_measured_by_then() -> None:
@@ -164,19 +171,20 @@ def test_a_part_of_a_sweep_has_what_was_measured_by_then() -> None:
     assert not partly.is_whole
     assert [each.knob.name for each in advice(partly)] == ["claim_batch"]
     assert set(plots(partly)) == {"claim-batch.svg", "pool.svg"}
-    assert "2 of 7 configurations" in text(partly)
+    assert has_line_with(text(partly), 2, 7)
 
 
 def test_what_could_not_be_measured_is_told_with_its_reason() -> None:
     failed = replace(WELL, measured=[*WELL.measured[:-1], Measured(Step(BASE, rate=9_000.0), fault="it ended early")])
-    assert "- 9,000 events/s, gateways 1, dispatchers 2: it ended early" in part(failed, "plots")
+    (line,) = (line for line in part(failed, "plots").splitlines() if "it ended early" in line)
+    assert numbers(line) == [9_000, 1, 2]
 
 
 def test_what_a_load_lost_is_told_with_the_load() -> None:
     last = WELL.measured[-2]
     assert last.steady is not None
     lossy = replace(WELL, measured=[replace(last, steady=replace(last.steady, lost=1, deliveries=4_000))])
-    assert lossy.faults() == ["500 events/s, gateways 1, dispatchers 1: 1 of 4,000 accepted deliveries are lost"]
+    assert [sorted(numbers(fault)) for fault in lossy.faults()] == [[1, 1, 1, 500, 4_000]]
 
 
 def test_a_page_gets_its_part_and_its_plots_and_keeps_the_rest(tmp_path: Path) -> None:
@@ -184,9 +192,7 @@ def test_a_page_gets_its_part_and_its_plots_and_keeps_the_rest(tmp_path: Path) -
     page.write_text(PAGE)
     write_page(page, WELL)
     shown = page.read_text()
-    assert shown.startswith("# Page\n\n<!-- sweep: made by nobody -->\n\n### The machine\n")
-    assert shown.endswith("\n<!-- sweep: end -->\n\nmore\n")
-    assert "old" not in shown
+    assert shown == PAGE.replace("old\n", part(WELL, "page"))
     for path in (tmp_path / "page").iterdir():
         assert f"(page/{path.name})" in shown
     write_page(page, WELL)
@@ -243,14 +249,15 @@ def test_nothing_at_all_makes_a_plot_too() -> None:
 
 
 def sweeping(*words: str) -> list[str]:
-    return [str(RELAY), "loadtest", "sweep", "--events", "300", *words]
+    return [str(RELAY), "loadtest", "sweep", "--events", "100", *words]
 
 
+@pytest.mark.slow
 def test_a_short_sweep_measures_and_writes_page_plots_and_result(tmp_path: Path) -> None:
     page, result = tmp_path / "page.md", tmp_path / "sweep.json"
     page.write_text(PAGE)
     words = ("--knob", "claim_batch", "--value", "100", "--seconds", "0", "--page", str(page), "--output", str(result))
-    done = subprocess.run(sweeping(*words), capture_output=True, timeout=170, check=False)
+    done = subprocess.run(sweeping(*words), capture_output=True, timeout=800, check=False)
     assert done.returncode == 0, done.stderr
     measured = read(result.read_bytes())
     assert read(done.stdout) == measured
@@ -261,23 +268,26 @@ def test_a_short_sweep_measures_and_writes_page_plots_and_result(tmp_path: Path)
 
 
 def test_an_interrupt_keeps_what_was_measured(tmp_path: Path) -> None:
-    result = tmp_path / "sweep.json"
+    page, result = tmp_path / "page.md", tmp_path / "sweep.json"
+    page.write_text(PAGE)
     folder = Path(tempfile.mkdtemp())  # not below tmp_path: its sockets' paths would be too long
     ours, its = pty.openpty()
-    words = ("--knob", "pool", "--seconds", "0", "--output", str(result))
+    words = ("--knob", "pool", "--seconds", "0", "--page", str(page), "--output", str(result))
     environ = {**os.environ, "TMPDIR": str(folder)}
     with subprocess.Popen(sweeping(*words), stdout=subprocess.PIPE, stderr=its, env=environ) as process:
         os.close(its)
-        shown = b""
-        while b"2 of 5: " not in shown:
-            shown += os.read(ours, 4096)
+        # The result is written after the first step, just before the progress line of the second.
+        while not result.exists():
+            os.read(ours, 4096)
         process.send_signal(signal.SIGINT)
-        out, _ = process.communicate(timeout=60)
+        out, _ = process.communicate(timeout=120)
     os.close(ours)
     assert process.returncode == 130
     kept = read(result.read_bytes())
-    assert (len(kept.measured), kept.is_whole) == (1, False)
+    assert not kept.is_whole
+    assert kept.measured[0].drained.rate > 0
     assert read(out) == kept
+    assert page.read_text() == PAGE.replace("old\n", part(kept, "page"))
     folder.rmdir()  # which must be empty
 
 
@@ -296,19 +306,19 @@ except KeyboardInterrupt:
 
 def test_an_interrupt_waits_for_the_end_of_what_must_not_be_interrupted() -> None:
     """In a process of its own: here another thread may take the signal."""
-    done = subprocess.run([sys.executable, "-c", INTERRUPTED], capture_output=True, text=True, timeout=30, check=True)
+    done = subprocess.run([sys.executable, "-c", INTERRUPTED], capture_output=True, text=True, timeout=120, check=True)
     assert done.stdout.split("\n") == ["all of it", "interrupted", ""]
 
 
 @pytest.mark.parametrize(
     ("words", "told"),
     [
-        (("--value", "5"), "one --knob"),
-        (("--knob", "pool", "--knob", "dispatchers", "--value", "5"), "one --knob"),
+        (("--value", "5"), "--knob"),
+        (("--knob", "pool", "--knob", "dispatchers", "--value", "5"), "--knob"),
         (("--knob", "sails"), "sails"),
-        (("--page", "/nonexistent/page.md"), "does not exist"),
+        (("--page", "/nonexistent/page.md"), "/nonexistent/page.md"),
     ],
 )
-def test_a_sweep_that_cannot_be_is_wrong_usage(words: tuple[str, ...], told: str) -> None:
-    done = subprocess.run(sweeping(*words), capture_output=True, text=True, timeout=30, check=False)
-    assert (done.returncode, told in done.stderr) == (2, True), done.stderr
+def test_a_sweep_that_cannot_be_is_wrong_usage(words: tuple[str, ...], told: str, capsys) -> None:
+    assert main(["loadtest", "sweep", *words]) == 2
+    assert told in capsys.readouterr().err

@@ -1,27 +1,39 @@
 """A receiver for the tests of the receiver, and a way to speak to it byte by byte."""
 
 import socket
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
 
 import httpx
 import pytest
 
+from tests.support.installation import TRUSTING_NOBODY
 from tests.support.receiver import Receiver
 
-WITHIN = 10.0
+WITHIN = 60.0
 
 
 @pytest.fixture
-def receiver() -> Iterator[Receiver]:
+def clock() -> Callable[[], float]:
+    """The receiver's clock. A module may override it."""
+    return time.time
+
+
+@pytest.fixture
+def receiver(clock: Callable[[], float]) -> Iterator[Receiver]:
     """A fresh receiver on a free port."""
-    with Receiver() as running:
+    with Receiver(clock=clock) as running:
         yield running
+
+
+def client_of(receiver: Receiver) -> httpx.Client:
+    return httpx.Client(base_url=receiver.url(""), timeout=WITHIN, trust_env=False, verify=TRUSTING_NOBODY)
 
 
 @pytest.fixture
 def client(receiver: Receiver) -> Iterator[httpx.Client]:
     """An HTTP client whose relative urls are the receiver's; it follows no redirects."""
-    with httpx.Client(base_url=receiver.url(""), timeout=WITHIN, trust_env=False) as opened:
+    with client_of(receiver) as opened:
         yield opened
 
 

@@ -9,11 +9,12 @@ from dataclasses import dataclass, field
 import httpx
 
 from relay.testkit.acks import PAUSES_SECONDS, AckCounts, Acknowledger
+from tests.support.installation import TRUSTING_NOBODY
 from tests.support.receiver import Receiver
 
 RECEIPT = "rcp_0197c0de01977c0d8197c0de0197c0de"
 DELIVERY = "0197c0de-0197-7c0d-8197-c0de00000001"
-WITHIN = 10.0
+WITHIN = 60.0
 
 
 @dataclass
@@ -71,7 +72,7 @@ async def settled(acks_of: Acknowledger) -> AckCounts:
 async def test_the_ack_follows_the_2xx() -> None:
     async with relay() as running:
         with Receiver(relay_url=running.url, api_key="key") as receiver:
-            async with httpx.AsyncClient() as client:
+            async with httpx.AsyncClient(timeout=WITHIN, trust_env=False, verify=TRUSTING_NOBODY) as client:
                 response = await client.post(
                     receiver.url("/ack-later?ms=20"),
                     headers={"Relay-Receipt-Id": RECEIPT, "Relay-Delivery-Id": DELIVERY},
@@ -86,7 +87,7 @@ async def test_the_ack_follows_the_2xx() -> None:
 
 
 async def test_a_delivery_that_cannot_be_acked_is_refused(receiver: Receiver) -> None:
-    async with httpx.AsyncClient() as client:
+    async with httpx.AsyncClient(timeout=WITHIN, trust_env=False, verify=TRUSTING_NOBODY) as client:
         response = await client.post(receiver.url("/ack-later"))
 
     assert response.status_code == 400
@@ -114,7 +115,8 @@ async def test_an_ack_that_relay_refused_is_not_tried_again() -> None:
         counts = await settled(acks_of)
 
         assert len(running.calls) == 1
-        assert counts == AckCounts(waiting=0, sent=0, failed=1, last_failure="status 404: no")
+        assert (counts.waiting, counts.sent, counts.failed) == (0, 0, 1)
+        assert "404" in counts.last_failure
 
 
 async def test_an_ack_that_reaches_nobody_fails_in_the_end() -> None:

@@ -16,6 +16,12 @@ TEXT = {"content": "x"}
 ROCKET = "\U0001f680"
 
 
+@pytest.fixture
+def clock():
+    """A clock that stands still, so that no rate-limit window passes during a test."""
+    return lambda: 1_764_474_000.0
+
+
 def say(client: httpx.Client, text: object, chat: object = 42, token: str = TOKEN) -> httpx.Response:
     return client.post(f"/bot{token}/sendMessage", json={"chat_id": chat, "text": text})
 
@@ -104,7 +110,7 @@ def test_telegrams_wait_is_in_the_body_and_the_header_may_be_left_out(client: ht
 def test_a_group_takes_twenty_messages_a_minute(client: httpx.Client) -> None:
     answers = [say(client, "x", -1001) for _ in range(21)]
     assert [answer.status_code for answer in answers] == [200] * 20 + [429]
-    assert 50 <= answers[-1].json()["parameters"]["retry_after"] <= 60
+    assert answers[-1].json()["parameters"]["retry_after"] == 60
     assert say(client, "x", 42).status_code == 200
 
 
@@ -154,9 +160,10 @@ def test_a_webhook_answers_the_error_that_it_is_told_to(client: httpx.Client, er
     client.post("/discord/4711", params={"error": error, "times": 2})
     status, code, sentence = discord.ERRORS[error]
     for _ in range(2):
-        document = post(client).json()
-        assert (document["message"], document.get("code", 0)) == (sentence, code)
-    assert (post(client).status_code, status) == (200, status)
+        answer = post(client)
+        document = answer.json()
+        assert (answer.status_code, document["message"], document.get("code", 0)) == (status, sentence, code)
+    assert post(client).status_code == 200
 
 
 def test_without_wait_a_message_that_is_not_kept_looks_like_one_that_is(client: httpx.Client) -> None:
@@ -170,8 +177,8 @@ def test_a_webhook_takes_five_requests_in_two_seconds_unless_told_otherwise(clie
     answers = [post(client) for _ in range(6)]
     assert [answer.status_code for answer in answers] == [200] * 5 + [429]
     limited = answers[-1]
-    assert 0 < limited.json()["retry_after"] <= 2
-    assert limited.headers["retry-after"] in ("1", "2")
+    assert limited.json()["retry_after"] == 2
+    assert limited.headers["retry-after"] == "2"
     client.post("/discord/4711?limit=0")
     assert [post(client).status_code for _ in range(9)] == [200] * 9
 
@@ -191,11 +198,11 @@ def test_what_a_message_does_not_forbid_would_ring(client: httpx.Client) -> None
     [
         ("/telegram/42?error=unknown_webhook", "unauthorized"),
         ("/discord/4711?error=unauthorized", "unknown_webhook"),
-        ("/telegram/42", "an error"),
-        ("/telegram?error=blocked", "name the chat"),
+        ("/telegram/42", "limit"),
+        ("/telegram?error=blocked", "/telegram/"),
         ("/discord/4711?limit=many", "limit"),
         ("/discord/4711?error=forbidden&times=-1", "times"),
-        ("/discord/4711?errror=forbidden", "error, times"),
+        ("/discord/4711?errror=forbidden", "retry_after"),
         ("/telegram/42?error=migrated&migrate_to=here", "migrate_to"),
     ],
 )

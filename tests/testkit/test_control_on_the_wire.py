@@ -11,7 +11,9 @@ from datetime import UTC, datetime
 import httpx
 import pytest
 
+from tests.support.installation import TRUSTING_NOBODY
 from tests.support.receiver import Receiver
+from tests.testkit.conftest import WITHIN, client_of
 
 SECRET = "whsec_bm90IGEgc2VjcmV0"
 DELIVERY = str(uuid.UUID(int=7))
@@ -111,7 +113,7 @@ def test_since_a_number_means_after_it(client: httpx.Client) -> None:
 
 def test_since_an_instant_means_from_it_on_however_it_is_written() -> None:
     instants = iter((1_764_474_000.0, 1_764_474_001.5))
-    with Receiver(clock=lambda: next(instants)) as receiver, httpx.Client(base_url=receiver.url("")) as client:
+    with Receiver(clock=lambda: next(instants)) as receiver, client_of(receiver) as client:
         client.post("/ok")
         client.post("/ok")
 
@@ -169,7 +171,7 @@ def test_deliveries_are_answered_while_a_long_record_is_read(
 
 def test_the_bytes_of_a_delivery_are_kept_where_its_url_says_so() -> None:
     body = bytes(range(256))
-    with Receiver() as receiver, httpx.Client(base_url=receiver.url("")) as client:
+    with Receiver() as receiver, client_of(receiver) as client:
         client.post("/ok?body=1", content=b"first", headers={"Relay-Delivery-Id": DELIVERY})
         client.post("/ok?body=1", content=body, headers={"Relay-Delivery-Id": DELIVERY})
         response = client.get(f"/received/{DELIVERY}/body")
@@ -248,13 +250,13 @@ def test_the_receiver_for_tests_trusts_what_it_is_given(receiver: Receiver, clie
 def test_waiting_for_more_than_arrives_fails_and_says_how_much_did(receiver: Receiver, client: httpx.Client) -> None:
     client.post("/ok/a")
 
-    with pytest.raises(AssertionError, match="1 of 2 arrived at /ok/a"):
+    with pytest.raises(AssertionError, match=r"1\D+2\D+/ok/a"):
         receiver.wait_for(2, 0.05, path="/ok/a")
 
 
 async def test_arrivals_can_be_awaited(receiver: Receiver) -> None:
-    async with httpx.AsyncClient() as client:
+    async with httpx.AsyncClient(timeout=WITHIN, trust_env=False, verify=TRUSTING_NOBODY) as client:
         await client.post(receiver.url("/ok/b"), content=b"1")
-        arrived = await receiver.arrive(1, 5.0, path="/ok/b")
+        arrived = await receiver.arrive(1, WITHIN, path="/ok/b")
 
     assert [arrival.body for arrival in arrived] == [b"1"]

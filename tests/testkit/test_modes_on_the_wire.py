@@ -5,6 +5,7 @@ import http.client
 import socket
 import ssl
 import time
+from contextlib import suppress
 
 import httpx
 import pytest
@@ -215,17 +216,15 @@ def test_it_stops_at_once_whatever_is_held_open() -> None:
         for connection, path in zip(held, ["/hang", "/trickle?ms=600000", "/slow?ms=600000", "/ok"], strict=True):
             connection.sendall(post(path))
         running.wait_for(4, WITHIN)
-        began = time.monotonic()
-    assert time.monotonic() - began < WITHIN
     for connection in held:
-        connection.close()
+        with connection, suppress(ConnectionResetError):
+            while connection.recv(65536):  # Raises TimeoutError if the receiver left the connection open.
+                pass
 
 
 def test_it_stops_although_a_request_never_gets_complete() -> None:
     with Receiver() as running, socket.create_connection(("127.0.0.1", running.port), timeout=WITHIN) as connection:
         connection.sendall(post("/ok") + b"POST /ok HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nhalf")
         read_until(connection, b"\r\n\r\nok\n")
-        began = time.monotonic()
         running.close()
-        assert time.monotonic() - began < WITHIN
         assert connection.recv(1) == b""

@@ -42,11 +42,12 @@ def request(url: str, headers: Sequence[tuple[str, str]], body: bytes) -> bytes:
 class Poster:
     """Posts to one address."""
 
-    def __init__(self, url: str, landed: Landed, *, timeout_seconds: float) -> None:
+    def __init__(self, url: str, landed: Landed, *, timeout_seconds: float, connections: int = CONNECTIONS) -> None:
         parts = urlsplit(url)
         self._host, self._port = parts.hostname or "", parts.port or 80
         self._landed = landed
         self._timeout_seconds = timeout_seconds
+        self._max_connections = connections
         self._idle: list[_Connection] = []
         self._all: set[_Connection] = set()
         self._waiting: deque[tuple[int, bytes, float]] = deque()
@@ -62,7 +63,7 @@ class Poster:
 
     def _ask(self) -> None:
         """Have one more connection made, if there may be one more."""
-        if len(self._all) + len(self._dialling) < CONNECTIONS:
+        if len(self._all) + len(self._dialling) < self._max_connections:
             dialling = asyncio.create_task(self._dial(), name="dialling")
             self._dialling.add(dialling)
             dialling.add_done_callback(self._dialling.discard)
