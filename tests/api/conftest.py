@@ -1,30 +1,22 @@
-"""Fixtures of the API's tests."""
-
-from __future__ import annotations
-
-from collections.abc import AsyncIterator
+"""Fixtures for the API tests."""
 
 import pytest
 
-from relay.api import readiness
+from tests.api.database import async_fixture, pytest_itemcollected, shared_database
 from tests.api.world import World
 
-
-@pytest.fixture(autouse=True)
-def patience(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A database that is slow because the machine is busy with other tests is not taken for one that hangs."""
-    monkeypatch.setattr(readiness, "CHECK_SECONDS", 30.0)
+__all__ = ["pytest_itemcollected", "shared_database"]
 
 
-@pytest.fixture
-async def world(database_dsn: str) -> AsyncIterator[World]:
-    """The API and a gateway over a fresh database."""
-    async with World.over(database_dsn) as made:
+@async_fixture
+async def world(shared_database):
+    """The API and a gateway on a database in its freshly migrated state."""
+    async with shared_database.restored() as resources, World.using(resources) as made:
         yield made
 
 
 @pytest.fixture
-async def shared_world(shared_dsn: str) -> AsyncIterator[World]:
-    """The API over the module's database, for tests that do not mind what others leave there."""
-    async with World.over(shared_dsn) as made:
+async def own_world(database_dsn):
+    """A world with its own database, for tests that close the connection pool or alter the database."""
+    async with World.over(database_dsn) as made:
         yield made

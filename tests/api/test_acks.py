@@ -3,21 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
 from typing import Any
 
 import pytest
 
-from relay.api import acking
 from relay.api.acking import Acking
 from relay.domain.delivery import DeliveryMove
 from relay.domain.outcome import OutcomeClass
 from relay.domain.telemetry import DeliveriesAcked, ReceiptsClosed
-from relay.store.acks import Ack, AckWanted
+from relay.store.acks import AckWanted
 from relay.store.faults import StoreUnavailable
 from tests.api.world import World, new_id
 from tests.support.administration import TENANT
 from tests.support.asgi import Reply
+from tests.support.world import Ear, real_ambient
 
 
 async def received(world: World) -> Any:
@@ -113,8 +112,12 @@ async def test_acks_that_come_together_share_their_transactions(world: World) ->
 
 async def test_an_ack_for_an_unknown_consumer_says_that_it_is_the_consumer(world: World) -> None:
     accepted = await received(world)
-    reply = await ack(world, accepted["receipt_id"], consumer="nobody")
-    assert reply.json()["detail"] == "there is no delivery of that receipt to a consumer of that name"
+
+    by_name = await ack(world, accepted["receipt_id"], consumer="nobody")
+    by_id = await ack(world, accepted["receipt_id"], delivery_id=str(new_id()))
+
+    assert (by_name.code, by_id.code) == ("not_found", "not_found")
+    assert by_name.json()["detail"] != by_id.json()["detail"]
 
 
 async def test_there_is_no_ack_for_what_is_not_owed(world: World) -> None:
@@ -149,8 +152,8 @@ async def test_there_is_no_ack_for_what_is_not_owed(world: World) -> None:
     ],
     ids=str,
 )
-async def test_a_call_that_names_no_delivery_or_two_is_refused(shared_world: World, body: dict[str, object]) -> None:
-    reply = await ack(shared_world, "rcp_" + "0" * 32, **body)
+async def test_a_call_that_names_no_delivery_or_two_is_refused(world: World, body: dict[str, object]) -> None:
+    reply = await ack(world, "rcp_" + "0" * 32, **body)
     assert (reply.status, reply.code) == (422, "invalid")
 
 
@@ -165,21 +168,18 @@ async def test_a_late_ack_takes_a_dead_letter_off_the_list(world: World) -> None
     assert [entry["what"] for entry in shown["timeline"]][-3:] == ["dead_lettered", "acked", "closed"]
 
 
-async def test_a_database_that_is_away_is_told_to_all_who_wait_at_once(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_database_that_is_away_is_told_to_all_who_wait_at_once() -> None:
     """Else each transaction would wait for it anew, and whoever stands last for all of them."""
-    monkeypatch.setattr(acking, "MOST", 1)
-    taking: Acking = world.api.state.acking
     asked: list[int] = []
-    acknowledge = taking._acks.acknowledge
 
-    async def counted(wanted: Sequence[AckWanted]) -> list[Ack | None]:
-        asked.append(len(wanted))
-        return await acknowledge(wanted)
+    class Unavailable:
+        async def acknowledge(self, wanted):
+            asked.append(len(wanted))
+            raise StoreUnavailable("away")
 
-    monkeypatch.setattr(taking._acks, "acknowledge", counted)
-    await world.database.close()
+    taking = Acking(acks=Unavailable(), ambient=real_ambient(), emit=Ear(), max_batch=1)
+
     calls = (taking.take(AckWanted(TENANT, new_id(), None, "ledger")) for _ in range(3))
+
     assert [type(each) for each in await asyncio.gather(*calls, return_exceptions=True)] == [StoreUnavailable] * 3
     assert asked == [1]

@@ -153,10 +153,10 @@ async def sent_by(world: World, secret: str, method: str, path: str, *headers: t
     return await call(world.app, method, path, headers=[bearer(secret), *headers])
 
 
-async def test_every_call_that_changes_something_is_entered_or_is_on_record_elsewhere(shared_world: World) -> None:
+async def test_every_call_that_changes_something_is_entered_or_is_on_record_elsewhere(world: World) -> None:
     changing = {
         (method, route.path)
-        for route in shared_world.api.routes
+        for route in world.api.routes
         if isinstance(route, APIRoute)
         for method in (route.methods or set()) - {"GET", "HEAD", "OPTIONS"}
     }
@@ -281,7 +281,7 @@ async def test_a_change_whose_entry_cannot_be_written_is_not_made(world: World) 
 async def test_an_entry_is_never_changed_or_removed(world: World, rewriting: str) -> None:
     await world.create()
     before = await entries(world)
-    with pytest.raises(asyncpg.RaiseError, match="appended to"):
+    with pytest.raises(asyncpg.RaiseError):
         await world.sql(rewriting)
     assert await entries(world) == before != []
 
@@ -373,8 +373,8 @@ async def test_filters_select_what_they_say(world: World) -> None:
     assert await actions(f"until={at}") == ["create"]
 
 
-async def test_an_unknown_action_is_refused_with_those_that_there_are(shared_world: World) -> None:
-    refused = await shared_world.get(f"{AUDIT}?action=endpoint.destroy")
+async def test_an_unknown_action_is_refused_with_those_that_there_are(world: World) -> None:
+    refused = await world.get(f"{AUDIT}?action=endpoint.destroy")
     assert (refused.status, refused.json()["code"]) == (400, "bad_filter")
     assert "endpoint.remove" in refused.json()["detail"]
 

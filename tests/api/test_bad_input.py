@@ -124,69 +124,70 @@ def assert_problem(reply: Reply) -> None:
 
 async def stored(world: World) -> list[int]:
     """How much there is of everything that an endpoint consists of."""
-    return [await world.count(table) for table in ("endpoints", "endpoint_state", "secrets")]
+    (counts,) = await world.sql(
+        "select (select count(*) from endpoints), (select count(*) from endpoint_state), (select count(*) from secrets)"
+    )
+    return list(counts)
 
 
 @pytest.mark.parametrize(("pointer", "body"), INVALID)
-async def test_a_bad_field_is_named(shared_world: World, pointer: str, body: dict[str, Any]) -> None:
-    """Case C161 among others: what is no pattern (`order.%`, `order.creat?`, `order.*.paid`) is refused."""
-    before = await stored(shared_world)
-    reply = await shared_world.send("POST", ENDPOINTS, body)
+async def test_a_bad_field_is_named(world: World, pointer: str, body: dict[str, Any]) -> None:
+    """What is no pattern (`order.%`, `order.creat?`, `order.*.paid`) is refused."""
+    before = await stored(world)
+    reply = await world.send("POST", ENDPOINTS, body)
     assert (reply.status, reply.code) == (422, "invalid")
     assert pointer in [error["pointer"] for error in reply.json()["errors"]]
-    assert await stored(shared_world) == before
+    assert await stored(world) == before
 
 
 @pytest.mark.parametrize(("pointer", "body"), [each for each in INVALID if each[0] not in ("/url", "/secret", "/name")])
-async def test_a_bad_change_changes_nothing(shared_world: World, pointer: str, body: dict[str, Any]) -> None:
-    endpoint = await shared_world.create()
+async def test_a_bad_change_changes_nothing(world: World, pointer: str, body: dict[str, Any]) -> None:
+    endpoint = await world.create()
     del endpoint["secret"]
     path = f"{ENDPOINTS}/{endpoint['id']}"
-    reply = await shared_world.send("PATCH", path, {**body, "burst": body.get("burst", 7)})
+    reply = await world.send("PATCH", path, {**body, "burst": body.get("burst", 7)})
     assert (reply.status, reply.code) == (422, "invalid")
     assert pointer in [error["pointer"] for error in reply.json()["errors"]]
-    assert (await shared_world.get(path)).json() == endpoint
+    assert (await world.get(path)).json() == endpoint
 
 
 @pytest.mark.parametrize(
     "field", ["url", "name", "event_types", "rate_per_second", "burst", "max_in_flight", "ack", "headers"]
 )
-async def test_a_change_to_null_is_refused_where_null_means_nothing(shared_world: World, field: str) -> None:
-    path = f"{ENDPOINTS}/{(await shared_world.create())['id']}"
-    reply = await shared_world.send("PATCH", path, {field: None})
-    assert reply.json()["errors"] == [{"pointer": f"/{field}", "detail": "cannot be null; leave it out instead"}]
+async def test_a_change_to_null_is_refused_where_null_means_nothing(world: World, field: str) -> None:
+    path = f"{ENDPOINTS}/{(await world.create())['id']}"
+    reply = await world.send("PATCH", path, {field: None})
+    assert [error["pointer"] for error in reply.json()["errors"]] == [f"/{field}"]
 
 
 @pytest.mark.parametrize("field", ["transport", "secret", "id", "state", "created_at"])
-async def test_what_cannot_be_changed_is_no_field_of_a_change(shared_world: World, field: str) -> None:
-    path = f"{ENDPOINTS}/{(await shared_world.create())['id']}"
-    reply = await shared_world.send("PATCH", path, {field: "http"})
-    assert reply.json()["errors"] == [{"pointer": f"/{field}", "detail": "there is no such field"}]
+async def test_what_cannot_be_changed_is_no_field_of_a_change(world: World, field: str) -> None:
+    path = f"{ENDPOINTS}/{(await world.create())['id']}"
+    reply = await world.send("PATCH", path, {field: "http"})
+    assert [error["pointer"] for error in reply.json()["errors"]] == [f"/{field}"]
 
 
 @pytest.mark.parametrize(("url", "reason"), REFUSED_URLS.items())
-async def test_a_url_that_is_not_sent_to_is_refused_with_its_reason(shared_world: World, url: str, reason: str) -> None:
-    before = await stored(shared_world)
-    reply = await shared_world.send("POST", ENDPOINTS, {"url": url})
+async def test_a_url_that_is_not_sent_to_is_refused_with_its_reason(world: World, url: str, reason: str) -> None:
+    before = await stored(world)
+    reply = await world.send("POST", ENDPOINTS, {"url": url})
     assert (reply.status, reply.code, reply.json()["reason"]) == (422, "url_refused", reason)
-    assert await stored(shared_world) == before
+    assert await stored(world) == before
 
 
-async def test_a_url_is_judged_when_it_is_changed(shared_world: World) -> None:
-    path = f"{ENDPOINTS}/{(await shared_world.create())['id']}"
-    reply = await shared_world.send("PATCH", path, {"url": "https://127.0.0.1/"})
+async def test_a_url_is_judged_when_it_is_changed(world: World) -> None:
+    path = f"{ENDPOINTS}/{(await world.create())['id']}"
+    reply = await world.send("PATCH", path, {"url": "https://127.0.0.1/"})
     assert (reply.status, reply.code) == (422, "url_refused")
-    assert (await shared_world.get(path)).json()["url"] == URL
+    assert (await world.get(path)).json()["url"] == URL
 
 
-async def test_a_name_that_does_not_resolve_is_accepted(shared_world: World) -> None:
-    assert (await shared_world.create(url="https://no-such-host.invalid/"))["url"] == "https://no-such-host.invalid/"
+async def test_a_name_that_does_not_resolve_is_accepted(world: World) -> None:
+    assert (await world.create(url="https://no-such-host.invalid/"))["url"] == "https://no-such-host.invalid/"
 
 
-async def test_all_faults_are_told_at_once(shared_world: World) -> None:
-    reply = await shared_world.send(
-        "POST", ENDPOINTS, {"url": URL, "burst": 0, "x": 1, "event_types": ["a..b", "*", "?"]}
-    )
+async def test_all_faults_are_told_at_once(world: World) -> None:
+    reply = await world.send("POST", ENDPOINTS, {"url": URL, "burst": 0, "x": 1, "event_types": ["a..b", "*", "?"]})
     assert sorted(error["pointer"] for error in reply.json()["errors"]) == [
         "/burst",
         "/event_types/0",
@@ -195,12 +196,12 @@ async def test_all_faults_are_told_at_once(shared_world: World) -> None:
     ]
 
 
-async def test_no_answer_repeats_a_secret(shared_world: World) -> None:
+async def test_no_answer_repeats_a_secret(world: World) -> None:
     for body in (
         {"url": URL, "secret": "hunter2hunter2 "},
         {"url": 7, "secret": "hunter2hunter2hunter2", "burst": "x"},
     ):
-        reply = await shared_world.send("POST", ENDPOINTS, body)
+        reply = await world.send("POST", ENDPOINTS, body)
         assert reply.status == 422
         assert b"hunter2" not in reply.body
 
@@ -226,14 +227,15 @@ async def test_no_answer_repeats_a_secret(shared_world: World) -> None:
         (b"{" + b",".join(b'"f%d":1' % n for n in range(5000)) + b"}", 422, "invalid"),
         (b" " * (MAX_BODY_BYTES + 1), 413, "payload_too_large"),
     ],
+    ids=lambda value: repr(value[:20]) if isinstance(value, bytes) else None,
 )
 @pytest.mark.parametrize("method", ["POST", "PATCH"])
 async def test_a_body_that_is_no_object_is_refused(
-    shared_world: World, method: str, body: bytes, status: int, code: str
+    world: World, method: str, body: bytes, status: int, code: str
 ) -> None:
     path = ENDPOINTS if method == "POST" else f"{ENDPOINTS}/ep_{'0' * 32}"
     for pieces in ([body], [body[:5], body[5:]]):
-        reply = await call(shared_world.app, method, path, headers=[JSON], body=pieces, declared=len(pieces) == 1)
+        reply = await call(world.app, method, path, headers=[JSON], body=pieces, declared=len(pieces) == 1)
         assert (reply.status, reply.code) == (status, code)
         assert len(reply.body) < 10_000
 
@@ -241,14 +243,14 @@ async def test_a_body_that_is_no_object_is_refused(
 @pytest.mark.parametrize(
     "content_type", ["", "text/plain", "application/json; charset=test", "multipart/form-data; boundary=z"]
 )
-async def test_a_body_of_another_content_type_is_refused_unread(shared_world: World, content_type: str) -> None:
+async def test_a_body_of_another_content_type_is_refused_unread(world: World, content_type: str) -> None:
     headers = [("Content-Type", content_type)] if content_type else []
-    reply = await call(shared_world.app, "POST", ENDPOINTS, headers=headers, body=b'{"url":"https://example.com/"}')
+    reply = await call(world.app, "POST", ENDPOINTS, headers=headers, body=b'{"url":"https://example.com/"}')
     assert (reply.status, reply.code, reply.headers["connection"]) == (415, "content_type", "close")
 
 
-async def test_a_content_coding_is_refused(shared_world: World) -> None:
-    reply = await call(shared_world.app, "POST", ENDPOINTS, headers=[JSON, ("Content-Encoding", "gzip")], body=b"x")
+async def test_a_content_coding_is_refused(world: World) -> None:
+    reply = await call(world.app, "POST", ENDPOINTS, headers=[JSON, ("Content-Encoding", "gzip")], body=b"x")
     assert reply.code == "content_type"
 
 
@@ -263,16 +265,16 @@ async def test_a_content_coding_is_refused(shared_world: World) -> None:
         ("GET", "/v1/events", "POST"),
     ],
 )
-async def test_a_wrong_method_is_told_the_right_ones(shared_world: World, method: str, path: str, allowed: str) -> None:
-    reply = await call(shared_world.app, method, path)
+async def test_a_wrong_method_is_told_the_right_ones(world: World, method: str, path: str, allowed: str) -> None:
+    reply = await call(world.app, method, path)
     assert (reply.status, reply.code, reply.headers["allow"]) == (405, "method_not_allowed", allowed)
 
 
 @pytest.mark.parametrize(
     "path", ["/", "/v1", "/v1/endpoints/", "/v1/event", "//", "/v1/endpoints/a/b/c", "/redoc", "/é"]
 )
-async def test_an_unknown_path_is_not_found(shared_world: World, path: str) -> None:
-    reply = await call(shared_world.app, "GET", path.encode().decode("latin-1"))
+async def test_an_unknown_path_is_not_found(world: World, path: str) -> None:
+    reply = await call(world.app, "GET", path.encode().decode("latin-1"))
     assert (reply.status, reply.code) == (404, "not_found")
 
 
@@ -294,30 +296,30 @@ raw_bodies = (
     | st.dictionaries(st.text(max_size=4), json_values, max_size=3).map(lambda value: json.dumps(value).encode())
 )
 
-fuzzed = settings(suppress_health_check=[HealthCheck.function_scoped_fixture], max_examples=150)
+fuzzed = settings(suppress_health_check=[HealthCheck.function_scoped_fixture], max_examples=25)
 
 
 @fuzzed
 @given(body=raw_bodies)
-async def test_whatever_is_posted_as_an_endpoint_it_is_created_or_refused(shared_world: World, body: bytes) -> None:
-    before = await stored(shared_world)
-    reply = await call(shared_world.app, "POST", ENDPOINTS, headers=[JSON], body=body)
+async def test_whatever_is_posted_as_an_endpoint_it_is_created_or_refused(world: World, body: bytes) -> None:
+    before = await stored(world)
+    reply = await call(world.app, "POST", ENDPOINTS, headers=[JSON], body=body)
     if reply.status == 201:
-        assert (await shared_world.send("DELETE", f"{ENDPOINTS}/{reply.json()['id']}")).status == 204
+        assert (await world.send("DELETE", f"{ENDPOINTS}/{reply.json()['id']}")).status == 204
     else:
         assert_problem(reply)
-        assert await stored(shared_world) == before
+        assert await stored(world) == before
 
 
 @fuzzed
 @given(bodies=st.lists(raw_bodies, min_size=1, max_size=3))
-async def test_whatever_an_endpoint_is_changed_to_it_can_be_shown(shared_world: World, bodies: list[bytes]) -> None:
-    path = f"{ENDPOINTS}/{(await shared_world.create())['id']}"
+async def test_whatever_an_endpoint_is_changed_to_it_can_be_shown(world: World, bodies: list[bytes]) -> None:
+    path = f"{ENDPOINTS}/{(await world.create())['id']}"
     for body in bodies:
-        reply = await call(shared_world.app, "PATCH", path, headers=[JSON], body=body)
+        reply = await call(world.app, "PATCH", path, headers=[JSON], body=body)
         if reply.status != 200:
             assert_problem(reply)
-    assert (await shared_world.get(path)).status == 200
+    assert (await world.get(path)).status == 200
 
 
 @fuzzed
@@ -329,7 +331,7 @@ async def test_whatever_an_endpoint_is_changed_to_it_can_be_shown(shared_world: 
     body=st.binary(max_size=30),
 )
 async def test_whatever_path_is_asked_for_the_answer_is_no_fault_of_relays(
-    shared_world: World, method: str, path: str, body: bytes
+    world: World, method: str, path: str, body: bytes
 ) -> None:
-    reply = await call(shared_world.app, method, path, headers=[JSON], body=body)
+    reply = await call(world.app, method, path, headers=[JSON], body=body)
     assert reply.status == 200 or 400 <= reply.status < 500

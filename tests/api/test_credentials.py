@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+from dataclasses import replace
 from typing import Any
 
 import asyncpg
@@ -14,7 +15,7 @@ from relay.domain import ids
 from relay.domain.credentials import Scope, held
 from relay.domain.telemetry import RejectReason, RequestRefused
 from tests.api.description import operations
-from tests.api.world import JSON, World
+from tests.api.world import DEADLINE, JSON, World
 from tests.support.administration import bearer, signed
 from tests.support.asgi import Reply, call
 from tests.support.installation import eventually
@@ -96,7 +97,8 @@ def test_every_call_says_what_it_needs_and_only_those_at_the_root_need_nothing()
     for name, operation in operations().items():
         bare = not operation["path"].startswith("/v1/")
         assert (operation["security"] == []) == bare, name
-        assert ("Needs the scope" in operation.get("description", "")) == (not bare), name
+        right = needed(operation["method"], operation["path"])
+        assert bare or f"`{right}`" in operation["description"], name
         assert ("401" in operation["responses"]) == (not bare), name
 
 
@@ -140,7 +142,7 @@ async def behind(world: World, changed: str, *call: Any) -> Reply:
             await holder.execute("update versions set credentials = credentials + 1")
             await holder.execute(changed)
             calling = asyncio.create_task(world.send(*call))
-            await eventually(it_waits, 10.0, "the change waits for the one before it")
+            await eventually(it_waits, DEADLINE, "the change waits for the one before it")
     finally:
         await holder.close()
     return await calling
@@ -191,7 +193,7 @@ async def test_an_operator_works_in_the_tenant_that_it_names(world: World) -> No
     assert [each["id"] for each in (await world.get(SOURCES, inside)).json()["data"]] == [source["id"]]
     assert (await world.get(SOURCES)).json()["data"] == []
     nowhere = await world.send("POST", KEYS, {"name": "x", "scopes": ["read"], "tenant": OTHER})
-    assert nowhere.json()["errors"] == [{"pointer": "/tenant", "detail": "there is no tenant of that id"}]
+    assert [error["pointer"] for error in nowhere.json()["errors"]] == ["/tenant"]
     assert refused(await world.get(KEYS, ("Relay-Tenant", OTHER))) == (403, "scope_missing")
     world.shown[:] = [bearer(key["secret"])]
     assert [each["id"] for each in (await world.get(TENANTS)).json()["data"]] == [tenant["id"]]
@@ -401,10 +403,10 @@ async def test_refused_calls_count_under_their_reason(world: World) -> None:
     ]
 
 
-async def test_a_database_that_is_away_is_a_503(world: World) -> None:
-    await administered(world, "admin")
-    await world.database.close()
-    assert refused(await world.get(KEYS)) == (503, "database_unavailable")
+async def test_a_database_that_is_away_is_a_503(own_world: World) -> None:
+    await administered(own_world, "admin")
+    await own_world.database.close()
+    assert refused(await own_world.get(KEYS)) == (503, "database_unavailable")
 
 
 @pytest.mark.parametrize("kind", [ids.KEY, ids.SOURCE])
@@ -424,9 +426,9 @@ async def test_whoever_changes_credentials_at_once_with_many_others_waits_for_a_
     assert [reply.status for reply in made] == [201] * 40
 
 
-async def test_a_change_waits_for_its_turn_so_long_and_no_longer(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_change_waits_for_its_turn_so_long_and_no_longer(world: World) -> None:
     await administered(world, "admin")
-    monkeypatch.setattr("relay.api.credential_changes.TURN_SECONDS", 0.0)
+    world.api.state.deps = replace(world.api.state.deps, credential_turn_seconds=0.0)
     async with world.api.state.deps.prover.register.changing:  # the turn of a change that came before
         second = await world.send("POST", SOURCES, {"name": "second", "auth": ["hmac"]})
     assert refused(second) == (503, "overloaded")

@@ -26,8 +26,8 @@ async def document(world: World) -> Any:
     return reply.json()
 
 
-async def test_the_description_is_openapi_3_1_of_this_version(shared_world: World) -> None:
-    described = await document(shared_world)
+async def test_the_description_is_openapi_3_1_of_this_version(world: World) -> None:
+    described = await document(world)
     assert described["openapi"].startswith("3.1")
     assert described["info"]["version"] == "1.2.3"
 
@@ -42,43 +42,46 @@ async def test_no_call_has_the_description_made_while_others_wait(
     assert made == []
 
 
-async def test_every_route_is_described_and_every_described_one_is_there(shared_world: World) -> None:
+async def test_every_route_is_described_and_every_described_one_is_there(world: World) -> None:
     served = {
         (method, route.path_format)
-        for route in shared_world.api.routes
+        for route in world.api.routes
         if isinstance(route, APIRoute) and route.include_in_schema
         for method in route.methods or ()
     }
-    described = {(each["method"], each["path"]) for each in operations(await document(shared_world)).values()}
-    assert described == served | {("POST", path) for path in shared_world.ingest}
+    described = {(each["method"], each["path"]) for each in operations(await document(world)).values()}
+    assert described == served | {("POST", path) for path in world.ingest}
 
 
-@pytest.mark.parametrize("name", operations())
-def test_every_error_is_described_as_a_problem_document(name: str) -> None:
-    for status, response in operations()[name]["responses"].items():
-        if int(status) >= 400 and "Not ready" not in response["description"]:
-            assert list(response["content"]) == ["application/problem+json"], status
+def test_every_error_is_described_as_a_problem_document() -> None:
+    others = [
+        (name, status)
+        for name, operation in operations().items()
+        for status, response in operation["responses"].items()
+        if int(status) >= 400 and list(response["content"]) != ["application/problem+json"]
+    ]
+    assert others == [("readyz", "503")]
 
 
-@pytest.mark.parametrize("name", operations())
-def test_every_call_is_described_in_words(name: str) -> None:
-    operation = operations()[name]
-    assert re.fullmatch(r"[A-Z][a-z].+[^.]", operation["summary"])
-    assert operation["summary"].lower() != name.replace("_", " ")
-    for parameter in operation.get("parameters", ()):
-        assert parameter["schema"].keys() & {"type", "enum", "$ref"}, parameter["name"]
-        assert parameter.get("description"), parameter["name"]
-    for response in operation["responses"].values():
-        assert response["description"] != "Successful Response"
+def test_every_call_is_described_in_words() -> None:
+    for name, operation in operations().items():
+        assert re.fullmatch(r"[A-Z][a-z].+[^.]", operation["summary"]), name
+        assert operation["summary"] != name.replace("_", " ").title(), f"{name} has FastAPI's default summary"
+        for parameter in operation.get("parameters", ()):
+            assert parameter["schema"].keys() & {"type", "enum", "$ref"}, (name, parameter["name"])
+            assert parameter.get("description"), (name, parameter["name"])
+        for response in operation["responses"].values():
+            assert response["description"] != "Successful Response", name
 
 
-@pytest.mark.parametrize(("name", "which"), [(name, which) for name, which, _ in contents()])
-def test_every_body_and_every_answer_has_an_example_of_its_shape(name: str, which: str) -> None:
-    (said,) = [said for a, b, said in contents() if (a, b) == (name, which)]
-    examples = [each["value"] for each in said["examples"].values()] if "examples" in said else [said["example"]]
-    shape = {**said.get("schema", {}), "components": DOCUMENT["components"]}
-    validator = jsonschema_rs.Draft202012Validator(shape, validate_formats=True)
-    assert [str(fault) for example in examples for fault in validator.iter_errors(example)] == []
+def test_every_body_and_every_answer_has_an_example_of_its_shape() -> None:
+    faults = []
+    for name, which, said in contents():
+        examples = [each["value"] for each in said["examples"].values()] if "examples" in said else [said["example"]]
+        shape = {**said.get("schema", {}), "components": DOCUMENT["components"]}
+        validator = jsonschema_rs.Draft202012Validator(shape, validate_formats=True)
+        faults += [(name, which, str(fault)) for example in examples for fault in validator.iter_errors(example)]
+    assert faults == []
 
 
 async def test_the_examples_of_bodies_are_taken(world: World) -> None:
@@ -104,8 +107,8 @@ async def test_the_examples_of_bodies_are_taken(world: World) -> None:
         assert reply.status < 300, (name, reply)
 
 
-async def test_the_codes_of_a_problem_are_those_of_the_table(shared_world: World) -> None:
-    problem = (await document(shared_world))["components"]["schemas"]["Problem"]
+async def test_the_codes_of_a_problem_are_those_of_the_table(world: World) -> None:
+    problem = (await document(world))["components"]["schemas"]["Problem"]
     assert problem["properties"]["code"]["enum"] == [str(code) for code in ERRORS]
 
 
@@ -117,8 +120,8 @@ def test_the_ingest_names_every_code_with_which_it_refuses() -> None:
     assert {code for code in refused if f"`{code}`" not in responses} == {"method_not_allowed", "not_found"}
 
 
-async def test_every_reference_leads_somewhere_and_every_shape_is_referred_to(shared_world: World) -> None:
-    described = await document(shared_world)
+async def test_every_reference_leads_somewhere_and_every_shape_is_referred_to(world: World) -> None:
+    described = await document(world)
     referred = set(re.findall(r"#/components/schemas/(\w+)", str(described)))
     assert referred == set(described["components"]["schemas"])
 
@@ -128,8 +131,8 @@ def test_operation_ids_are_unique() -> None:
     assert len(names) == len(set(names))
 
 
-async def test_only_what_hands_out_a_new_secret_has_one_in_its_answer(shared_world: World) -> None:
-    schemas = (await document(shared_world))["components"]["schemas"]
+async def test_only_what_hands_out_a_new_secret_has_one_in_its_answer(world: World) -> None:
+    schemas = (await document(world))["components"]["schemas"]
     with_a_secret = {name for name, schema in schemas.items() if "secret" in schema.get("properties", {})}
     assert with_a_secret == {
         *("EndpointNew", "EndpointCreated", "SecretGiven", "SecretRotated"),
@@ -137,18 +140,18 @@ async def test_only_what_hands_out_a_new_secret_has_one_in_its_answer(shared_wor
     }
 
 
-async def test_the_page_shows_every_call_and_every_code(shared_world: World) -> None:
-    reply = await shared_world.get("/docs")
+async def test_the_page_shows_every_call_and_every_code(world: World) -> None:
+    reply = await world.get("/docs")
     page = reply.body.decode()
     assert reply.headers["content-type"] == "text/html; charset=utf-8"
-    for path in (await document(shared_world))["paths"]:
+    for path in (await document(world))["paths"]:
         assert f"<code>{path}</code>" in page
     for code in ERRORS:
         assert f'id="{code}"' in page
 
 
-async def test_the_page_is_for_people(shared_world: World) -> None:
-    page = (await shared_world.get("/docs")).body.decode()
+async def test_the_page_is_for_people(world: World) -> None:
+    page = (await world.get("/docs")).body.decode()
     assert "`" not in page
     for operation in operations().values():
         assert f"<span>{html.escape(operation['summary'])}</span>" in page
@@ -158,8 +161,8 @@ async def test_the_page_is_for_people(shared_world: World) -> None:
         assert f"<pre>{html.escape(line)}</pre>" in page
 
 
-async def test_the_page_needs_nothing_from_elsewhere(shared_world: World) -> None:
-    reply = await shared_world.get("/docs")
+async def test_the_page_needs_nothing_from_elsewhere(world: World) -> None:
+    reply = await world.get("/docs")
     assert "default-src 'none'" in reply.headers["content-security-policy"]
     assert "unsafe" not in reply.headers["content-security-policy"]
     assert not re.search(rb"(?:src|href)=\"(?!/openapi\.json|#)", reply.body)

@@ -8,8 +8,9 @@ import pytest
 
 from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.domain.outcome import OutcomeClass
-from relay.store import endpoint_health
-from tests.api.world import ENDPOINTS, World
+from relay.store.endpoint_health import MOST_COUNTED, MOST_IN_DETAIL
+from relay.store.queue import FIRST_LANE
+from tests.api.world import ENDPOINTS, World, attempt_record, new_id
 
 HEALTH = "/v1/endpoint-health"
 
@@ -69,34 +70,39 @@ async def test_what_waits_is_counted_by_status_and_without_what_was_given_up(wor
     assert [found[name] for name in ("pending", "in_flight", "dead")] == [1, 1, 1]
 
 
-async def test_counting_ends_at_a_most(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(endpoint_health, "MOST_COUNTED", 3)
+async def attempt_many(world: World, count: int, move: DeliveryMove, outcome: OutcomeClass, **facts: Any) -> None:
+    """Post `count` events and record one attempt for each."""
+    await world.post_batch(count)
+    while count:
+        claim = await world.queue.claim_due(after=FIRST_LANE, batch=count, token=new_id(), lease_seconds=600.0)
+        assert claim.deliveries
+        await world.queue.record([attempt_record(each, move, outcome, **facts) for each in claim.deliveries])
+        count -= len(claim.deliveries)
+
+
+async def test_counting_ends_at_a_most(world: World) -> None:
     endpoint = await world.create(name="ledger")
-    await world.post_batch(5)
-    assert (await health(world, endpoint))["pending"] == 3
+    await world.post_batch(MOST_COUNTED)
+    await world.post_event()
+    assert (await health(world, endpoint))["pending"] == MOST_COUNTED
 
 
-async def test_rates_of_many_attempts_are_of_the_last_ones_alone(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_rates_of_many_attempts_are_of_the_last_ones_alone(world: World) -> None:
     """However many dead letters there are beside it, what succeeded lately is the rate."""
-    monkeypatch.setattr("relay.store.endpoint_health.MOST_IN_DETAIL", 3)
-    monkeypatch.setattr("relay.api.endpoint_health_models.MOST_IN_DETAIL", 3)
-    endpoint = await world.create(name="ledger")
-    for _ in range(4):
-        await attempted(world, DeliveryMove.BURY, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, status_code=422)
-    for _ in range(4):
-        await attempted(world, DeliveryMove.ACK, OutcomeClass.SUCCESS)
+    endpoint = await world.create(name="ledger", rate_per_second=100_000, burst=100_000, max_in_flight=256)
+    dead = {"dead_reason": DeadReason.PERMANENT_FAILURE, "status_code": 422}
+    await attempt_many(world, MOST_IN_DETAIL + 1, DeliveryMove.BURY, OutcomeClass.PERMANENT, **dead)
+    await attempt_many(world, MOST_IN_DETAIL + 1, DeliveryMove.ACK, OutcomeClass.SUCCESS)
     found = await health(world, endpoint)
-    assert (found["rates"]["attempts"], found["rates"]["success_rate"]) == (3, 1.0)
-    assert found["failures"][0]["count"] == 3
+    assert found["rates"]["attempts"] >= MOST_IN_DETAIL
+    assert found["rates"]["success_rate"] == 1.0
+    assert found["failures"][0]["count"] == MOST_IN_DETAIL
 
 
-async def test_the_attempts_of_what_is_tried_again_are_found_behind_a_backlog(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("relay.store.endpoint_health.MOST_IN_DETAIL", 2)
+async def test_the_attempts_of_what_is_tried_again_are_found_behind_a_backlog(world: World) -> None:
     endpoint = await world.create(name="ledger")
     await attempted(world, DeliveryMove.RETRY, OutcomeClass.RETRYABLE, reason="unreachable", status_code=None)
-    await world.post_batch(10)
+    await world.post_batch(2 * MOST_IN_DETAIL)
     assert (await health(world, endpoint))["failures"][0]["reason"] == "unreachable"
 
 

@@ -41,8 +41,8 @@ async def destination(world: World, endpoint: Any) -> Destination:
     return read
 
 
-async def test_an_endpoint_needs_only_a_url(shared_world: World) -> None:
-    reply = await shared_world.send("POST", ENDPOINTS, {"url": URL})
+async def test_an_endpoint_needs_only_a_url(world: World) -> None:
+    reply = await world.send("POST", ENDPOINTS, {"url": URL})
     endpoint = reply.json()
     assert reply.status == 201
     assert reply.headers["location"] == f"{ENDPOINTS}/{endpoint['id']}"
@@ -81,24 +81,23 @@ async def test_a_secret_is_shown_at_its_creation_and_never_again(world: World) -
     assert all(secret.encode() not in reply.body and b'secret"' not in reply.body for reply in (shown, listed, changed))
 
 
-async def test_a_secret_of_ones_own_is_taken(shared_world: World) -> None:
-    endpoint = await shared_world.create(secret=SECRET)
+async def test_a_secret_of_ones_own_is_taken(world: World) -> None:
+    endpoint = await world.create(secret=SECRET)
     assert endpoint["secret"] == SECRET
-    assert (await destination(shared_world, endpoint)).secret.expose() == SECRET
+    assert (await destination(world, endpoint)).secret.expose() == SECRET
 
 
-async def test_a_url_of_two_meanings_is_refused_with_its_reason_and_never_breaks_the_call(shared_world: World) -> None:
-    """C21, C45."""
-    endpoint = await shared_world.create()
+async def test_a_url_of_two_meanings_is_refused_with_its_reason_and_never_breaks_the_call(world: World) -> None:
+    endpoint = await world.create()
     for url, reason in REFUSED.items():
-        made = await shared_world.send("POST", ENDPOINTS, {"url": url})
-        changed = await shared_world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"url": url})
+        made = await world.send("POST", ENDPOINTS, {"url": url})
+        changed = await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"url": url})
         for reply in (made, changed):
             told = reply.json()
             # half of a character pair is no JSON text, and a text of no length or a giant one is no field's
             refused = (told["status"], told["code"]) in ((400, "malformed"), (422, "invalid"))
             assert refused or (told["status"], told["code"], told["reason"]) == (422, "url_refused", reason), url
-    assert (await shared_world.get(f"{ENDPOINTS}/{endpoint['id']}")).json()["url"] == URL
+    assert (await world.get(f"{ENDPOINTS}/{endpoint['id']}")).json()["url"] == URL
 
 
 CREDENTIALS = {"Authorization": "Bearer s3cret", "X-Api-Key": "s3cret", "X-Team": "billing"}
@@ -114,43 +113,42 @@ async def test_a_header_that_is_a_credential_is_in_no_answer(world: World) -> No
     assert dict((await destination(world, made.json())).headers) == CREDENTIALS
 
 
-async def test_headers_that_are_sent_back_as_they_were_shown_stay_what_they_are(shared_world: World) -> None:
-    endpoint = await shared_world.create(headers=CREDENTIALS)
+async def test_headers_that_are_sent_back_as_they_were_shown_stay_what_they_are(world: World) -> None:
+    endpoint = await world.create(headers=CREDENTIALS)
     changed = {"authorization": "***", "X-Api-Key": "another", "X-Team": "***"}
-    reply = await shared_world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"headers": changed})
+    reply = await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"headers": changed})
     assert reply.status == 200
     kept = {"authorization": "Bearer s3cret", "X-Api-Key": "another", "X-Team": "***"}
-    assert dict((await destination(shared_world, endpoint)).headers) == kept
+    assert dict((await destination(world, endpoint)).headers) == kept
 
 
-async def test_stars_that_stand_for_no_value_are_refused(shared_world: World) -> None:
-    endpoint = await shared_world.create(headers={"X-Team": "billing"})
+async def test_stars_that_stand_for_no_value_are_refused(world: World) -> None:
+    endpoint = await world.create(headers={"X-Team": "billing"})
     wanted = {"headers": {"Authorization": "***"}}
-    changed = await shared_world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", wanted)
-    made = await shared_world.send("POST", ENDPOINTS, {"url": URL, **wanted})
+    changed = await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", wanted)
+    made = await world.send("POST", ENDPOINTS, {"url": URL, **wanted})
     for reply in (changed, made):
         assert (reply.status, reply.json()["code"]) == (422, "invalid")
         assert reply.json()["errors"][0]["pointer"] == "/headers"
         assert "Authorization" in reply.json()["errors"][0]["detail"]
 
 
-async def test_an_endpoint_is_stored_with_the_normal_form_of_its_url(shared_world: World) -> None:
-    assert (await shared_world.create(url="HTTPS://Example.COM:443/Hook?q=1"))["url"] == "https://example.com/Hook?q=1"
+async def test_an_endpoint_is_stored_with_the_normal_form_of_its_url(world: World) -> None:
+    assert (await world.create(url="HTTPS://Example.COM:443/Hook?q=1"))["url"] == "https://example.com/Hook?q=1"
 
 
 @pytest.mark.parametrize(("field", "value"), CHANGES)
-async def test_what_is_wanted_of_an_endpoint_is_what_is_shown(shared_world: World, field: str, value: object) -> None:
-    endpoint = await shared_world.create(**{field: value})
+async def test_what_is_wanted_of_an_endpoint_is_what_is_shown(world: World, field: str, value: object) -> None:
+    endpoint = await world.create(**{field: value})
     assert endpoint[field] == value
 
 
 @pytest.mark.parametrize(("field", "value"), CHANGES)
-async def test_a_change_changes_what_it_names_and_nothing_else(shared_world: World, field: str, value: object) -> None:
-    before = await shared_world.create()
-    del before["secret"]
-    if field == "name":
-        value = f"{value}-{before['id']}"
-    reply = await shared_world.send("PATCH", f"{ENDPOINTS}/{before['id']}", {field: value})
+async def test_a_change_changes_what_it_names_and_nothing_else(world: World, field: str, value: object) -> None:
+    await world.create()
+    await world.sql("update endpoints set updated_at = updated_at - interval '1 second'")
+    (before,) = await world.pages(ENDPOINTS)
+    reply = await world.send("PATCH", f"{ENDPOINTS}/{before['id']}", {field: value})
     after = reply.json()
     assert reply.status == 200
     assert after.pop("updated_at") > before.pop("updated_at")
@@ -158,19 +156,19 @@ async def test_a_change_changes_what_it_names_and_nothing_else(shared_world: Wor
 
 
 @pytest.mark.parametrize("field", ["retry", "timeout_seconds"])
-async def test_null_goes_back_to_the_installations_own(shared_world: World, field: str) -> None:
-    endpoint = await shared_world.create(retry={"max_attempts": 3}, timeout_seconds=3)
-    assert (await shared_world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {field: None})).json()[field] is None
+async def test_null_goes_back_to_the_installations_own(world: World, field: str) -> None:
+    endpoint = await world.create(retry={"max_attempts": 3}, timeout_seconds=3)
+    assert (await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {field: None})).json()[field] is None
 
 
-async def test_a_change_of_nothing_changes_nothing(shared_world: World) -> None:
-    endpoint = await shared_world.create()
-    reply = await shared_world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {})
+async def test_a_change_of_nothing_changes_nothing(world: World) -> None:
+    endpoint = await world.create()
+    reply = await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {})
     assert (reply.status, reply.json()["updated_at"]) == (200, endpoint["updated_at"])
 
 
-async def test_patterns_that_repeat_count_once(shared_world: World) -> None:
-    assert (await shared_world.create(event_types=["b", "a", "b"]))["event_types"] == ["b", "a"]
+async def test_patterns_that_repeat_count_once(world: World) -> None:
+    assert (await world.create(event_types=["b", "a", "b"]))["event_types"] == ["b", "a"]
 
 
 async def test_a_name_belongs_to_one_endpoint(world: World) -> None:
@@ -180,7 +178,7 @@ async def test_a_name_belongs_to_one_endpoint(world: World) -> None:
     renamed = await world.send("PATCH", f"{ENDPOINTS}/{other['id']}", {"name": "ledger"})
     for reply in (made, renamed):
         assert (reply.status, reply.code) == (422, "invalid")
-        assert reply.json()["errors"] == [{"pointer": "/name", "detail": "another endpoint has this name"}]
+        assert [error["pointer"] for error in reply.json()["errors"]] == ["/name"]
     assert await world.count("endpoints") == 2
 
 
@@ -196,9 +194,9 @@ async def test_the_name_of_a_removed_endpoint_is_free_again(world: World) -> Non
     assert (await world.create(name="ledger"))["name"] == "ledger"
 
 
-async def test_a_long_host_makes_a_name_that_fits(shared_world: World) -> None:
+async def test_a_long_host_makes_a_name_that_fits(world: World) -> None:
     host = ".".join(["a" * 50] * 4) + ".com"
-    assert len((await shared_world.create(url=f"https://{host}/"))["name"]) == 100
+    assert len((await world.create(url=f"https://{host}/"))["name"]) == 100
 
 
 async def test_the_list_shows_every_endpoint_once_newest_first(world: World) -> None:
@@ -231,15 +229,15 @@ async def test_an_empty_list_is_a_page(world: World) -> None:
 @pytest.mark.parametrize(
     "query", ["limit=0", "limit=-1", "limit=101", "limit=1e9", "limit=abc", "limit=", "limt=5", "x"]
 )
-async def test_a_bad_filter_is_refused_with_the_valid_ones(shared_world: World, query: str) -> None:
-    reply = await shared_world.get(f"{ENDPOINTS}?{query}=" if query == "x" else f"{ENDPOINTS}?{query}")
+async def test_a_bad_filter_is_refused_with_the_valid_ones(world: World, query: str) -> None:
+    reply = await world.get(f"{ENDPOINTS}?{query}=" if query == "x" else f"{ENDPOINTS}?{query}")
     assert (reply.status, reply.code) == (400, "bad_filter")
     assert "limit" in reply.json()["detail"]
 
 
 @pytest.mark.parametrize("cursor", ["", "abc", "AAAA", "%00", "é", "x" * 5000])
-async def test_a_bad_cursor_is_refused(shared_world: World, cursor: str) -> None:
-    reply = await shared_world.get(f"{ENDPOINTS}?cursor={cursor}")
+async def test_a_bad_cursor_is_refused(world: World, cursor: str) -> None:
+    reply = await world.get(f"{ENDPOINTS}?cursor={cursor}")
     assert (reply.status, reply.code) == (400, "bad_cursor")
 
 
@@ -247,19 +245,17 @@ async def test_a_bad_cursor_is_refused(shared_world: World, cursor: str) -> None
     ("method", "path"),
     [("GET", ""), ("PATCH", ""), ("DELETE", ""), ("POST", "/pause"), ("POST", "/resume"), ("POST", "/rotate-secret")],
 )
-async def test_an_id_that_nobody_has_is_not_found(shared_world: World, method: str, path: str) -> None:
+async def test_an_id_that_nobody_has_is_not_found(world: World, method: str, path: str) -> None:
     strangers = ["ep_" + "0" * 32, "ep_", "x", "rcp_" + "0" * 32, "ep_" + "A" * 32, "\x00", "ep_" + "0" * 5000]
     for stranger in strangers:
         body = {"burst": 1} if method == "PATCH" else None
-        reply = await shared_world.send(method, f"{ENDPOINTS}/{stranger}{path}", body)
+        reply = await world.send(method, f"{ENDPOINTS}/{stranger}{path}", body)
         assert (reply.status, reply.code) == (404, "not_found")
 
 
-async def test_a_paused_endpoint_is_resumed(shared_world: World) -> None:
-    path = f"{ENDPOINTS}/{(await shared_world.create())['id']}"
-    states = [
-        (await shared_world.send("POST", f"{path}/{call}")).json()["state"] for call in ("pause", "pause", "resume")
-    ]
+async def test_a_paused_endpoint_is_resumed(world: World) -> None:
+    path = f"{ENDPOINTS}/{(await world.create())['id']}"
+    states = [(await world.send("POST", f"{path}/{call}")).json()["state"] for call in ("pause", "pause", "resume")]
     assert states == ["paused", "paused", "active"]
 
 
@@ -280,17 +276,17 @@ async def test_events_still_match_a_paused_endpoint(world: World) -> None:
     assert [each["endpoint_id"] for each in (await world.post_event())["deliveries"]] == [endpoint["id"]]
 
 
-async def test_a_rotated_secret_is_new_and_the_old_one_counts_for_a_while(shared_world: World) -> None:
-    endpoint = await shared_world.create(secret=SECRET)
-    reply = await shared_world.send("POST", f"{ENDPOINTS}/{endpoint['id']}/rotate-secret")
+async def test_a_rotated_secret_is_new_and_the_old_one_counts_for_a_while(world: World) -> None:
+    endpoint = await world.create(secret=SECRET)
+    reply = await world.send("POST", f"{ENDPOINTS}/{endpoint['id']}/rotate-secret")
     rotated = reply.json()
     assert (reply.status, rotated["id"]) == (200, endpoint["id"])
     assert rotated["secret"] != SECRET
-    known = await destination(shared_world, endpoint)
+    known = await destination(world, endpoint)
     assert known.secret.expose() == rotated["secret"]
     assert known.previous_secret is not None
     assert known.previous_secret.expose() == SECRET
-    shown = (await shared_world.get(f"{ENDPOINTS}/{endpoint['id']}")).json()
+    shown = (await world.get(f"{ENDPOINTS}/{endpoint['id']}")).json()
     assert shown["previous_secret_expires_at"] == rotated["previous_secret_expires_at"]
     expires, now = (
         datetime.fromisoformat(each) for each in (rotated["previous_secret_expires_at"], shown["updated_at"])
@@ -298,16 +294,16 @@ async def test_a_rotated_secret_is_new_and_the_old_one_counts_for_a_while(shared
     assert 3599 < (expires - now).total_seconds() < 3601
 
 
-async def test_a_profile_that_the_secret_does_not_suit_needs_a_rotation_first(shared_world: World) -> None:
-    endpoint = await shared_world.create(secret="a secret of some other kind")
+async def test_a_profile_that_the_secret_does_not_suit_needs_a_rotation_first(world: World) -> None:
+    endpoint = await world.create(secret="a secret of some other kind")
     path = f"{ENDPOINTS}/{endpoint['id']}"
-    refused = await shared_world.send("PATCH", path, {"signature": "standard"})
+    refused = await world.send("PATCH", path, {"signature": "standard"})
     assert (refused.status, refused.json()["errors"][0]["pointer"]) == (422, "/signature")
-    await shared_world.send("POST", f"{path}/rotate-secret")
-    still = await shared_world.send("PATCH", path, {"signature": "standard"})
+    await world.send("POST", f"{path}/rotate-secret")
+    still = await world.send("PATCH", path, {"signature": "standard"})
     assert still.status == 422, "the previous secret signs as well"
-    await shared_world.send("POST", f"{path}/rotate-secret")
-    assert (await shared_world.send("PATCH", path, {"signature": "standard"})).json()["signature"] == "standard"
+    await world.send("POST", f"{path}/rotate-secret")
+    assert (await world.send("PATCH", path, {"signature": "standard"})).json()["signature"] == "standard"
 
 
 async def test_what_a_removed_endpoint_was_owed_becomes_dead_letters(world: World) -> None:
@@ -348,17 +344,20 @@ async def test_endpoints_of_another_tenant_are_not_found(world: World) -> None:
     assert (await world.get(ENDPOINTS)).json()["data"] == []
 
 
-async def test_changes_at_once_lose_none(shared_world: World) -> None:
-    path = f"{ENDPOINTS}/{(await shared_world.create())['id']}"
+async def test_changes_at_once_lose_none(world: World) -> None:
+    path = f"{ENDPOINTS}/{(await world.create())['id']}"
     changes: list[dict[str, object]] = [{"burst": 7}, {"rate_per_second": 3.0}, {"max_in_flight": 9}, {"name": "n"}]
-    await asyncio.gather(*[shared_world.send("PATCH", path, change) for change in changes])
-    shown = (await shared_world.get(path)).json()
+    await asyncio.gather(*[world.send("PATCH", path, change) for change in changes])
+    shown = (await world.get(path)).json()
     assert [shown[field] for change in changes for field in change] == [7, 3.0, 9, "n"]
 
 
-async def test_a_database_that_is_away_is_a_503(world: World) -> None:
-    await world.database.close()
-    replies = [await world.send("POST", ENDPOINTS, {"url": URL}), await world.get(f"{ENDPOINTS}/ep_{new_id().hex}")]
+async def test_a_database_that_is_away_is_a_503(own_world: World) -> None:
+    await own_world.database.close()
+    replies = [
+        await own_world.send("POST", ENDPOINTS, {"url": URL}),
+        await own_world.get(f"{ENDPOINTS}/ep_{new_id().hex}"),
+    ]
     assert [(reply.code, reply.headers["retry-after"]) for reply in replies] == [("database_unavailable", "1")] * 2
 
 

@@ -49,31 +49,31 @@ async def ask(world: World, name: str, body: bytes | list[bytes], content_type: 
     ],
 )
 async def test_a_body_is_utf_8_without_a_byte_order_mark(
-    shared_world: World, name: str, content_type: str, body: bytes, status: int, code: str
+    world: World, name: str, content_type: str, body: bytes, status: int, code: str
 ) -> None:
-    """Case C147: another charset is 415, whether it exists or not; bytes that are no UTF-8, and a mark, are 400."""
-    reply = await ask(shared_world, name, body, content_type)
+    """Another charset is 415, whether it exists or not; bytes that are no UTF-8, and a mark, are 400."""
+    reply = await ask(world, name, body, content_type)
     assert (reply.status, reply.code) == (status, code)
 
 
 @each_call
 @pytest.mark.parametrize("content_type", ["multipart/form-data; boundary=zz", "application/x-www-form-urlencoded"])
-async def test_a_form_is_refused_unread(shared_world: World, name: str, content_type: str) -> None:
-    """Case C151: nothing of it is parsed, nor waited for: the answer ends the connection."""
+async def test_a_form_is_refused_unread(world: World, name: str, content_type: str) -> None:
+    """Nothing of it is parsed, nor waited for: the answer ends the connection."""
     for body in ([b"no boundary\r\n" * 500, b"never"], b"&" * 1_000_000):
-        reply = await ask(shared_world, name, body, content_type)
+        reply = await ask(world, name, body, content_type)
         assert (reply.status, reply.code, reply.headers["connection"]) == (415, "content_type", "close")
 
 
 @each_call
 @pytest.mark.parametrize("declared", [True, False])
 async def test_a_body_of_exactly_the_limit_is_read_and_a_byte_more_is_not(
-    shared_world: World, name: str, declared: bool
+    world: World, name: str, declared: bool
 ) -> None:
-    """Case C149: on every call, with a length and in chunks alike, and the limit stands in the answer."""
+    """On every call, with a length and in chunks alike, and the limit stands in the answer."""
     limit = LIMITS.get(name, MAX_BODY_BYTES)
     for size, is_read in ((limit, True), (limit + 1, False)):
         text = b"x" * size
-        reply = await ask(shared_world, name, text if declared else [text[:-1], text[-1:]])
+        reply = await ask(world, name, text if declared else [text[:-1], text[-1:]])
         assert (reply.status, reply.code) == ((400, "malformed") if is_read else (413, "payload_too_large"))
         assert is_read or reply.json()["limit_bytes"] == limit

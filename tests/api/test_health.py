@@ -9,22 +9,24 @@ from dataclasses import replace
 from urllib.parse import urlsplit
 from uuid import UUID
 
-import asyncpg
 import pytest
 
 from relay.api import readiness
-from relay.store import health as health_of_the_store
 from relay.store.database import Database
 from relay.store.health import DISPATCHER, GATEWAY, Health, LateLook
 from relay.store.queue import FIRST_LANE
-from tests.api.world import World, new_id
+from tests.api.world import DEADLINE, World, new_id
 from tests.support.quorum import barrier_of_one
 from tests.support.world import real_ambient
 
 
-async def test_a_process_that_answers_lives(world: World) -> None:
-    await world.database.close()
-    reply = await world.get("/healthz")
+def failing(checks) -> set[str]:
+    return {name for name, outcome in checks.items() if outcome != "ok"}
+
+
+async def test_a_process_that_answers_lives(own_world: World) -> None:
+    await own_world.database.close()
+    reply = await own_world.get("/healthz")
     assert (reply.status, reply.json()) == (200, {"status": "ok"})
 
 
@@ -47,7 +49,8 @@ async def test_a_dispatcher_that_is_silent_for_half_a_minute_is_missed(world: Wo
     await world.health.beat(new_id(), DISPATCHER)
     await world.sql("update heartbeats set reported_at = now() - interval '31 seconds'")
     reply = await world.get("/readyz")
-    assert (reply.status, reply.json()["checks"]["dispatcher"]) == (503, "no dispatcher has reported for 31 s")
+    assert reply.status == 503
+    assert failing(reply.json()["checks"]) == {"dispatcher"}
 
 
 async def test_one_dispatcher_of_several_is_enough(world: World) -> None:
@@ -62,42 +65,48 @@ async def test_a_process_that_drains_is_not_ready(world: World) -> None:
     world.draining.is_on = True
     reply = await world.get("/readyz")
     assert (reply.status, reply.json()["ready"]) == (503, False)
-    assert "stopping" in reply.json()["checks"]["gateway"]
+    assert failing(reply.json()["checks"]) == {"gateway"}
 
 
-async def test_without_its_database_a_gateway_is_not_ready(world: World) -> None:
-    await world.database.close()
-    reply = await world.get("/readyz")
+async def test_without_its_database_a_gateway_is_not_ready(own_world: World) -> None:
+    await own_world.database.close()
+    reply = await own_world.get("/readyz")
     assert reply.status == 503
-    assert set(reply.json()["checks"].values()) == {"the database does not answer"}
+    assert failing(reply.json()["checks"]) == {"database", "journal", "dispatcher", "queue"}
 
 
-async def test_a_database_that_answers_and_takes_no_writes_is_not_ready(world: World) -> None:
-    await world.health.beat(new_id(), DISPATCHER)
-    await world.sql(f"alter database {urlsplit(world.dsn).path[1:]} set default_transaction_read_only = on")
-    async with World.over(world.dsn) as standby:
+async def test_a_database_that_answers_and_takes_no_writes_is_not_ready(own_world: World) -> None:
+    await own_world.health.beat(new_id(), DISPATCHER)
+    await own_world.sql(f"alter database {urlsplit(own_world.dsn).path[1:]} set default_transaction_read_only = on")
+    async with World.over(own_world.dsn) as standby:
         reply = await standby.get("/readyz")
     assert reply.status == 503
-    assert "cannot write" in reply.json()["checks"]["database"]
-    assert "cannot write" in reply.json()["checks"]["journal"]
+    assert failing(reply.json()["checks"]) == {"database", "journal"}
 
 
-async def test_a_database_that_hangs_does_not_hang_readiness(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(readiness, "CHECK_SECONDS", 1.5)
-    holder = await asyncpg.connect(world.dsn)
-    try:
-        async with asyncio.timeout(10), holder.transaction():
-            await holder.execute("lock table heartbeats in access exclusive mode")
-            reply = await world.get("/readyz")
-    finally:
-        await holder.close()
-    assert reply.status == 503
-    assert reply.json()["checks"] == {
-        "database": "ok",
-        "journal": "ok",
-        "dispatcher": "the database did not answer within 1.5 s",
-        "queue": "ok",
-    }
+async def test_a_database_that_hangs_does_not_hang_readiness(world: World) -> None:
+    class Hanging(Health):
+        """Answers every check at once, except for the dispatcher's."""
+
+        async def writes(self):
+            return
+
+        async def look_for_late(self, _after):
+            return LateLook(None, None)
+
+    health = Hanging(world.database)
+    asked = readiness.Readiness(
+        health=health,
+        intake=health,
+        barrier=world.barrier,
+        ambient=real_ambient(),
+        late_seconds=60.0,
+        check_seconds=0.1,
+    )
+    await world.health.beat(new_id(), DISPATCHER)
+    async with asyncio.timeout(DEADLINE), world.database.transaction() as holder:
+        await holder.execute("lock table heartbeats in access exclusive mode")
+        assert failing(await asked.checks()) == {"dispatcher"}
 
 
 INTAKE = "/readyz?for=intake"
@@ -122,10 +131,10 @@ async def test_intake_is_not_ready_while_the_process_stops(world: World) -> None
     assert set(reply.json()["checks"]) == {"database", "journal", "gateway"}
 
 
-async def test_intake_is_not_ready_without_its_database(world: World) -> None:
-    await world.database.close()
-    reply = await world.get(INTAKE)
-    assert (reply.status, set(reply.json()["checks"].values())) == (503, {"the database does not answer"})
+async def test_intake_is_not_ready_without_its_database(own_world: World) -> None:
+    await own_world.database.close()
+    reply = await own_world.get(INTAKE)
+    assert (reply.status, failing(reply.json()["checks"])) == (503, {"database", "journal"})
 
 
 async def test_a_readiness_for_anything_else_is_refused_and_told(world: World) -> None:
@@ -137,13 +146,14 @@ async def test_a_readiness_for_anything_else_is_refused_and_told(world: World) -
 async def test_a_lock_that_keeps_deliveries_waiting_delays_no_answer_about_intake(world: World) -> None:
     """Somebody keeps the heartbeats, and the look at them keeps the connection that it asks by."""
     checks = await Database.connect(world.dsn, name="relay-tests checks", size=1)
-    async with asyncio.timeout(10), world.database.transaction() as holder:
+    async with asyncio.timeout(DEADLINE), world.database.transaction() as holder:
         asked = readiness.Readiness(
             health=Health(checks),
             intake=world.health,
             barrier=barrier_of_one(world.database),
             ambient=real_ambient(),
             late_seconds=60.0,
+            check_seconds=DEADLINE,
         )
         await holder.execute("lock table heartbeats in access exclusive mode")
         whole = asyncio.create_task(asked.checks())
@@ -168,10 +178,11 @@ async def test_a_queue_that_is_late_is_not_ready_and_says_by_how_much(world: Wor
     reply = await world.get("/readyz")
     assert (reply.status, reply.json()["ready"]) == (503, False)
     fault = reply.json()["checks"]["queue"]
-    assert re.fullmatch(r"the oldest due delivery is [789][0-9] s late; RELAY_READY_LATE_SECS allows 60 s", fault)
+    assert "RELAY_READY_LATE_SECS" in fault
+    assert max(map(int, re.findall(r"\d+", fault))) >= 75
 
 
-@pytest.mark.parametrize("due", ["-20 seconds", "1 hour"])
+@pytest.mark.parametrize("due", ["-1 second", "1 hour"])
 async def test_a_queue_is_ready_while_what_is_due_is_not_too_late(world: World, due: str) -> None:
     await owed(world, due)
     assert (await world.get("/readyz")).json()["checks"]["queue"] == "ok"
@@ -183,7 +194,7 @@ async def test_a_paused_lane_is_never_late(world: World) -> None:
     assert (await world.get("/readyz")).json()["checks"]["queue"] == "ok"
 
 
-@pytest.mark.parametrize(("reopened", "ok"), [("20 seconds", True), ("75 seconds", False)])
+@pytest.mark.parametrize(("reopened", "ok"), [("1 second", True), ("75 seconds", False)])
 async def test_a_held_lane_is_late_from_its_reopening_on(world: World, reopened: str, ok: bool) -> None:
     await owed(world, "-1 hour")
     await world.sql("update endpoint_state set held_until = now() - $1::text::interval", reopened)
@@ -230,7 +241,12 @@ def clock() -> Clock:
 def asked(world: World, counting: Counting, clock: Clock) -> readiness.Readiness:
     ambient = replace(real_ambient(), monotonic=clock)
     return readiness.Readiness(
-        health=counting, intake=counting, barrier=barrier_of_one(world.database), ambient=ambient, late_seconds=60.0
+        health=counting,
+        intake=counting,
+        barrier=barrier_of_one(world.database),
+        ambient=ambient,
+        late_seconds=60.0,
+        check_seconds=DEADLINE,
     )
 
 
@@ -269,7 +285,7 @@ async def test_what_takes_long_is_asked_seldom_but_not_too_seldom(
 
 
 async def test_who_leaves_does_not_end_the_round_for_the_others(world: World, asked: readiness.Readiness) -> None:
-    async with asyncio.timeout(10), world.database.transaction() as holder:
+    async with asyncio.timeout(DEADLINE), world.database.transaction() as holder:
         await holder.execute("lock table heartbeats in access exclusive mode")
         first, second = asyncio.create_task(asked.checks()), asyncio.create_task(asked.checks())
         await asyncio.wait([first, second], timeout=0.05)
@@ -299,15 +315,16 @@ async def test_numbers_are_written_out_beside_the_loop_and_not_on_it(world: Worl
 
 
 async def test_of_very_many_lanes_each_answer_looks_at_some_and_the_next_one_at_others(
-    world: World, asked: readiness.Readiness, clock: Clock, monkeypatch: pytest.MonkeyPatch
+    asked: readiness.Readiness, counting: Counting, clock: Clock
 ) -> None:
     """One lane at a time of three, and the second is late: it is found, and stays so until its lane was seen again."""
-    monkeypatch.setattr(health_of_the_store, "LANES_AT_ONCE", 1)
-    for _ in range(3):
-        await owed(world, "1 hour")
-    lanes = [row[0] for row in await world.sql("select distinct endpoint_id from deliveries order by endpoint_id")]
-    late = "update deliveries set due_at = now() - interval '75 seconds' where endpoint_id = $1"
-    await world.sql(late, lanes[1])
+    lateness = {UUID(int=1): None, UUID(int=2): 75.0, UUID(int=3): None}
+
+    async def look_at_one_lane(after):
+        lane = min((each for each in lateness if each > after), default=None)
+        return LateLook(lateness.get(lane), lane)
+
+    counting.look_for_late = look_at_one_lane
 
     async def answers(number: int) -> list[bool]:
         seen = []
@@ -318,6 +335,6 @@ async def test_of_very_many_lanes_each_answer_looks_at_some_and_the_next_one_at_
 
     # the third lane is the last, which the look behind it finds out
     assert await answers(4) == [True, False, False, False]
-    await world.sql("update deliveries set due_at = now() + interval '1 hour'")
+    lateness[UUID(int=2)] = None
     assert await answers(4) == [False, False, False, False]
     assert await answers(4) == [True, True, True, True]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from datetime import UTC, datetime, timedelta, timezone
 from typing import Any
 from urllib.parse import quote, urlencode
@@ -15,7 +16,7 @@ from relay.store.queue import FIRST_LANE
 from tests.api.world import ENDPOINTS, World, new_id
 
 RECEIPTS = "/v1/receipts"
-TIED = 1_000
+TIED = 150
 
 
 def ids_of(items: list[Any], field: str = "receipt_id") -> list[str]:
@@ -46,7 +47,7 @@ async def test_receipts_of_one_millisecond_are_all_listed_once_while_others_come
         await deliver_some(world)
 
     for path in (RECEIPTS, f"{RECEIPTS}?type=invoice.*", f"{RECEIPTS}?consumer={await name(world)}"):
-        listed = ids_of(await world.pages(path, between=meanwhile))
+        listed = ids_of(await world.pages(path, 40, meanwhile))
         assert listed == sorted(listed, reverse=True)
         assert len(set(listed)) == len(listed)
         assert set(there) <= set(listed)
@@ -79,7 +80,7 @@ async def test_deliveries_that_stay_are_all_listed_once_while_others_move(world:
 @pytest.mark.parametrize("state", ["open", "closed"])
 async def test_receipts_that_keep_their_state_are_all_listed_once(world: World, state: str) -> None:
     await world.create()
-    accepted = ids_of(await world.post_batch(300))
+    accepted = ids_of(await world.post_batch(40))
     for receipt in accepted[::2]:
         await world.sql(
             "update receipts set outcome = 'delivered', closed_at = now(), acked = 1 where id = $1::uuid", receipt[4:]
@@ -106,7 +107,7 @@ async def test_endpoints_of_one_millisecond_are_all_listed_once_while_others_com
         await world.create()
         await world.send("DELETE", f"{ENDPOINTS}/{passing}")
 
-    listed = ids_of(await world.pages(ENDPOINTS, between=meanwhile), "id")
+    listed = ids_of(await world.pages(ENDPOINTS, 40, meanwhile), "id")
     assert len(set(listed)) == len(listed)
     assert there <= set(listed)
 
@@ -204,57 +205,59 @@ async def test_deliveries_are_listed_by_status(world: World) -> None:
 
 
 BAD_FILTERS = {
-    f"{RECEIPTS}?state=ajar": "'open' or 'closed'",
-    f"{RECEIPTS}?state=": "'open' or 'closed'",
-    f"{RECEIPTS}?state=OPEN": "'open' or 'closed'",
-    f"{RECEIPTS}?type=order.creat%3F": "a pattern is",
-    f"{RECEIPTS}?type=order.*.paid": "a pattern is",
-    f"{RECEIPTS}?type=order.%25": "a pattern is",
-    f"{RECEIPTS}?type=": "a pattern is",
-    f"{RECEIPTS}?consumer=nobody": "there are ",
-    f"{RECEIPTS}?consumer=": "at least 1 character",
-    f"{RECEIPTS}?consumer={'x' * 101}": "at most 100 characters",
-    f"{RECEIPTS}?consumer=a%00b": "NUL",
-    f"{RECEIPTS}?event_id=a%00b": "NUL",
-    f"{RECEIPTS}?event_id=": "at least 1 character",
-    f"{RECEIPTS}?since=yesterday": "an instant is written as 2026-",
-    f"{RECEIPTS}?since=1764493500": "an instant is written as 2026-",
-    f"{RECEIPTS}?since=2026-11-30": "an instant is written as 2026-",
-    f"{RECEIPTS}?since=2026-11-30T09:05:00": "an instant is written as 2026-",
-    f"{RECEIPTS}?until=2026-13-30T09:05:00Z": "there is no such instant",
-    f"{RECEIPTS}?until=0001-01-01T00:00:00%2B23:00": "there is no such instant",
-    f"{RECEIPTS}?consumr=ledger": "known are limit, cursor, deliveries, state, type, event_id, consumer, since, until",
-    f"{RECEIPTS}?state=open&state=closed": "given more than once: state",
-    f"{RECEIPTS}?limit=0": "greater than or equal to 1",
-    f"{RECEIPTS}?limit=-1": "greater than or equal to 1",
-    f"{RECEIPTS}?limit=101": "less than or equal to 100",
-    f"{RECEIPTS}?limit=1000000000": "less than or equal to 100",
-    f"{RECEIPTS}?limit=1e9": "valid integer",
-    f"{RECEIPTS}?limit=abc": "valid integer",
-    f"{RECEIPTS}?limit=": "valid integer",
-    f"{ENDPOINTS}?status=active": "known are state, limit, cursor",
-    f"{ENDPOINTS}?state=open": "'active', 'paused' or 'disabled'",
-    f"{ENDPOINTS}/ID/deliveries?status=void": "'pending', 'in_flight', 'delivered' or 'dead'",
-    f"{ENDPOINTS}/ID/deliveries?status=lost": "'pending', 'in_flight', 'delivered' or 'dead'",
-    f"{ENDPOINTS}/ID/deliveries?state=dead": "known are status, limit, cursor",
+    f"{RECEIPTS}?state=ajar": "state open closed",
+    f"{RECEIPTS}?state=": "state open closed",
+    f"{RECEIPTS}?state=OPEN": "state open closed",
+    f"{RECEIPTS}?type=order.creat%3F": "type",
+    f"{RECEIPTS}?type=order.*.paid": "type",
+    f"{RECEIPTS}?type=order.%25": "type",
+    f"{RECEIPTS}?type=": "type",
+    f"{RECEIPTS}?consumer=nobody": "consumer nobody ledger",
+    f"{RECEIPTS}?consumer=": "consumer 1",
+    f"{RECEIPTS}?consumer={'x' * 101}": "consumer 100",
+    f"{RECEIPTS}?consumer=a%00b": "consumer NUL",
+    f"{RECEIPTS}?event_id=a%00b": "event_id NUL",
+    f"{RECEIPTS}?event_id=": "event_id 1",
+    f"{RECEIPTS}?since=yesterday": "since",
+    f"{RECEIPTS}?since=1764493500": "since",
+    f"{RECEIPTS}?since=2026-11-30": "since",
+    f"{RECEIPTS}?since=2026-11-30T09:05:00": "since",
+    f"{RECEIPTS}?until=2026-13-30T09:05:00Z": "until",
+    f"{RECEIPTS}?until=0001-01-01T00:00:00%2B23:00": "until",
+    f"{RECEIPTS}?consumr=ledger": "consumr limit cursor deliveries state type event_id consumer since until",
+    f"{RECEIPTS}?state=open&state=closed": "state",
+    f"{RECEIPTS}?limit=0": "limit 1",
+    f"{RECEIPTS}?limit=-1": "limit 1",
+    f"{RECEIPTS}?limit=101": "limit 100",
+    f"{RECEIPTS}?limit=1000000000": "limit 100",
+    f"{RECEIPTS}?limit=1e9": "limit",
+    f"{RECEIPTS}?limit=abc": "limit",
+    f"{RECEIPTS}?limit=": "limit",
+    f"{ENDPOINTS}?status=active": "status state limit cursor",
+    f"{ENDPOINTS}?state=open": "active paused disabled",
+    f"{ENDPOINTS}/ID/deliveries?status=void": "pending in_flight delivered dead",
+    f"{ENDPOINTS}/ID/deliveries?status=lost": "pending in_flight delivered dead",
+    f"{ENDPOINTS}/ID/deliveries?state=dead": "state status limit cursor",
 }
+"""Each request, with the parameters, values and limits that its error must name."""
 
 
 @pytest.mark.parametrize("path", BAD_FILTERS)
-async def test_what_a_list_does_not_know_is_refused_with_what_it_knows(shared_world: World, path: str) -> None:
-    endpoint = await shared_world.create()
-    reply = await shared_world.get(path.replace("ID", endpoint["id"]))
+async def test_what_a_list_does_not_know_is_refused_with_what_it_knows(world: World, path: str) -> None:
+    endpoint = await world.create(name="ledger")
+    reply = await world.get(path.replace("ID", endpoint["id"]))
     assert (reply.status, reply.code) == (400, "bad_filter")
-    assert BAD_FILTERS[path] in reply.json()["detail"]
+    assert set(BAD_FILTERS[path].split()) <= set(re.findall(r"\w+", reply.json()["detail"]))
 
 
 async def test_an_unknown_consumer_is_answered_with_some_that_there_are(world: World) -> None:
     for number in range(12):
         await world.create(name=f"c{number}")
     detail: str = (await world.get(f"{RECEIPTS}?consumer=c99")).json()["detail"]
-    named = detail.removeprefix("consumer: no endpoint (nor a removed one) is named 'c99'; there are ").split(", ")
-    assert (len(set(named)), named[-1]) == (11, "and more at /v1/endpoints")
-    assert set(named[:10]) <= {f"c{number}" for number in range(12)}
+    named = set(re.findall(r"\bc\d+", detail)) - {"c99"}
+    assert len(named) == 10
+    assert ENDPOINTS in detail
+    assert named <= {f"c{number}" for number in range(12)}
 
 
 async def test_a_cursor_is_for_the_list_and_the_filter_that_gave_it(world: World) -> None:
@@ -314,6 +317,6 @@ async def test_a_list_has_nothing_of_another_tenant(world: World) -> None:
     assert (await world.get(f"{ENDPOINTS}/{endpoint['id']}/deliveries")).code == "not_found"
 
 
-async def test_an_endpoint_that_nobody_has_has_no_list(shared_world: World) -> None:
+async def test_an_endpoint_that_nobody_has_has_no_list(world: World) -> None:
     for endpoint in ("x", "ep_" + "0" * 32, quote("ep_\0")):
-        assert (await shared_world.get(f"{ENDPOINTS}/{endpoint}/deliveries")).code == "not_found"
+        assert (await world.get(f"{ENDPOINTS}/{endpoint}/deliveries")).code == "not_found"

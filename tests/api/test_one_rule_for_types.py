@@ -19,7 +19,7 @@ NO_PATTERNS = ("order.creat?", "order.%", "order.*.paid", "")
 
 @pytest.mark.parametrize("pattern", MEANT)
 async def test_a_pattern_means_in_every_filter_what_it_means_in_a_subscription(world: World, pattern: str) -> None:
-    """Case C161: exact, case and all; `_`, `.` and `%` stand for themselves."""
+    """Exact, case and all; `_`, `.` and `%` stand for themselves."""
     for event_type in TYPES:
         await world.post_event(event_type)  # to nobody, so each is a dead letter
     for path in ("/v1/receipts", "/v1/dead-letters"):
@@ -35,16 +35,15 @@ async def test_a_pattern_means_in_every_filter_what_it_means_in_a_subscription(w
 
 
 @pytest.mark.parametrize("text", NO_PATTERNS)
-async def test_what_is_no_pattern_is_refused_wherever_one_is_wanted(shared_world: World, text: str) -> None:
-    """Case C161."""
+async def test_what_is_no_pattern_is_refused_wherever_one_is_wanted(world: World, text: str) -> None:
     asked = text.replace("%", "%25").replace("?", "%3F")
     replies = [
-        await shared_world.get(f"/v1/receipts?type={asked}"),
-        await shared_world.get(f"/v1/dead-letters?type={asked}"),
-        await shared_world.send("POST", "/v1/dead-letters/redrive", {"type": text, "dry_run": True}),
-        await shared_world.send("POST", "/v1/dead-letters/discard", {"type": text, "dry_run": True}),
-        await shared_world.send("POST", "/v1/endpoints", {"url": "https://example.com/", "event_types": [text]}),
+        await world.get(f"/v1/receipts?type={asked}"),
+        await world.get(f"/v1/dead-letters?type={asked}"),
+        await world.send("POST", "/v1/dead-letters/redrive", {"type": text, "dry_run": True}),
+        await world.send("POST", "/v1/dead-letters/discard", {"type": text, "dry_run": True}),
+        await world.send("POST", "/v1/endpoints", {"url": "https://example.com/", "event_types": [text]}),
     ]
     assert [reply.status // 100 for reply in replies] == [4] * len(replies)
-    nothing = await shared_world.send("POST", "/v1/endpoints", {"url": "https://example.com/", "event_types": []})
+    nothing = await world.send("POST", "/v1/endpoints", {"url": "https://example.com/", "event_types": []})
     assert nothing.status == 422

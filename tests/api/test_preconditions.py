@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from tests.api.database import async_fixture
 from tests.api.world import JSON, World
 from tests.support.asgi import Reply, call
 
@@ -12,7 +13,7 @@ Change = tuple[str, str, bytes]
 EDIT, NOTHING, ROTATION = ("PATCH", "", b'{"burst": 7}'), ("PATCH", "", b"{}"), ("POST", "/rotate-secret", b"{}")
 
 
-@pytest.fixture
+@async_fixture
 async def path(world: World) -> str:
     return f"/v1/endpoints/{(await world.create())['id']}"
 

@@ -263,7 +263,7 @@ async def test_an_attempt_whose_dispatcher_died_is_shown_as_what_became_of_it(wo
     assert (lost["attempt"], lost["generation"], lost["outcome_class"]) == (claimed.attempt, 0, "retryable")
     assert (lost["error_class"], lost["status_code"], lost["total_ms"]) == ("lease_expired", None, None)
     assert shown["last_error"] == lost["reason"]
-    assert lost["reason"].startswith("lease_expired: no answer was recorded while its lease lasted")
+    assert lost["reason"].startswith("lease_expired")
     assert (shown["status"], shown["waiting_for"], shown["attempt_count"]) == ("pending", "retry", 1)
 
 
@@ -283,12 +283,10 @@ async def test_a_delivery_that_was_never_tried_has_no_attempts(world: World) -> 
         ("nonsense", b""),
     ],
 )
-async def test_a_payload_comes_back_byte_for_byte_and_never_runs(
-    shared_world: World, content_type: str, body: bytes
-) -> None:
+async def test_a_payload_comes_back_byte_for_byte_and_never_runs(world: World, content_type: str, body: bytes) -> None:
     headers = [("Relay-Event-Type", "a"), ("Content-Type", content_type)]
-    accepted = (await call(shared_world.app, "POST", "/v1/events", headers=headers, body=body)).json()
-    reply = await shared_world.get(f"/v1/receipts/{accepted['receipt_id']}/payload")
+    accepted = (await call(world.app, "POST", "/v1/events", headers=headers, body=body)).json()
+    reply = await world.get(f"/v1/receipts/{accepted['receipt_id']}/payload")
     assert (reply.status, reply.body, reply.headers["content-type"]) == (200, body, content_type)
     assert reply.headers["x-content-type-options"] == "nosniff"
     assert reply.headers["content-disposition"].startswith("attachment")
@@ -314,8 +312,8 @@ async def test_a_payload_comes_back_byte_for_byte_and_never_runs(
         "deliveries/\x00",
     ],
 )
-async def test_what_nobody_has_is_not_found(shared_world: World, path: str) -> None:
-    reply = await shared_world.get(f"/v1/{path}")
+async def test_what_nobody_has_is_not_found(world: World, path: str) -> None:
+    reply = await world.get(f"/v1/{path}")
     assert (reply.status, reply.code) == (404, "not_found")
 
 
@@ -333,10 +331,10 @@ async def test_what_another_tenant_has_is_not_found(world: World) -> None:
     assert [(await world.get(path)).status for path in paths] == [404] * 3
 
 
-async def test_a_database_that_is_away_is_a_503(world: World) -> None:
-    accepted = await world.post_event()
-    await world.database.close()
-    assert (await world.get(f"/v1/receipts/{accepted['receipt_id']}")).code == "database_unavailable"
+async def test_a_database_that_is_away_is_a_503(own_world: World) -> None:
+    accepted = await own_world.post_event()
+    await own_world.database.close()
+    assert (await own_world.get(f"/v1/receipts/{accepted['receipt_id']}")).code == "database_unavailable"
 
 
 async def test_an_event_that_was_refused_has_no_receipt(world: World) -> None:

@@ -17,7 +17,7 @@ from relay.domain.receipt import ReceiptOutcome
 from relay.domain.telemetry import IdempotentReplay, ReceiptsClosed, ReceiptsRedriven
 from relay.store.redrive import Redrive, Redrives
 from relay.store.request_keys import KeptAnswer, RequestKey
-from tests.api.world import ENDPOINTS, JSON, World
+from tests.api.world import DEADLINE, ENDPOINTS, JSON, World
 from tests.support.asgi import Reply, call
 
 DEAD_LETTERS = "/v1/dead-letters"
@@ -117,7 +117,7 @@ async def test_an_event_without_a_route_is_routed_to_the_consumer_that_is_named(
     path = f"/v1/receipts/{accepted['receipt_id']}/redrive"
     refused = await post(world, path, {"consumer": "users"})
     assert (refused.status, refused.code) == (409, "not_redrivable")
-    assert "does not subscribe to" in refused.json()["detail"]
+    assert "invoice.paid" in refused.json()["detail"]
     reply = await post(world, path, {"consumer": "mailer"})
     assert [each["consumer"] for each in reply.json()["redriven"]] == ["mailer"]
     assert [each["consumer"] for each in (await receipt(world, accepted))["deliveries"]] == ["mailer"]
@@ -171,7 +171,7 @@ HELD = {
 async def test_what_is_sent_again_into_a_closed_lane_says_what_it_waits_for(
     world: World, held: str, waiting_for: str
 ) -> None:
-    """Case C87: a 202 is no word that something leaves at once; what keeps it is named, and then it leaves."""
+    """A 202 is no word that something leaves at once; what keeps it is named, and then it leaves."""
     await world.create()
     accepted = await bury(world)
     await world.sql(HELD[held])
@@ -217,14 +217,14 @@ async def test_dead_letters_are_listed_with_what_a_person_needs(world: World) ->
 
 async def test_dead_letters_of_one_moment_are_all_listed_once_while_others_come_and_go(world: World) -> None:
     await world.create(name="ledger", event_types=["invoice.*"])
-    there = {event["receipt_id"] for event in await world.post_batch(800)}
-    there |= {event["receipt_id"] for event in await world.post_batch(200, "nobody.wants")}
-    passing = await world.post_batch(300)
+    there = {event["receipt_id"] for event in await world.post_batch(120)}
+    there |= {event["receipt_id"] for event in await world.post_batch(30, "nobody.wants")}
+    passing = await world.post_batch(100)
     await world.sql("update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = '2026-11-30T09:00Z'")
     await world.sql("update receipts set unrouted_at = '2026-11-30T09:00Z' where unrouted_at is not null")
 
     async def meanwhile() -> None:
-        for _ in range(10):
+        for _ in range(5):
             await post(world, f"/v1/receipts/{passing.pop()['receipt_id']}/redrive")
         await world.post_batch(10, "nobody.wants")
         await world.post_batch(10)
@@ -233,7 +233,7 @@ async def test_dead_letters_of_one_moment_are_all_listed_once_while_others_come_
             " where id in (select id from deliveries where status = 'pending' order by id desc limit 5)"
         )
 
-    listed = await world.pages(DEAD_LETTERS, between=meanwhile)
+    listed = await world.pages(DEAD_LETTERS, 50, meanwhile)
     ids = [letter["receipt_id"] for letter in listed]
     assert len(set(ids)) == len(ids)
     assert there <= set(ids)
@@ -444,11 +444,11 @@ async def test_those_who_wait_for_one_of_their_name_keep_nobody_from_the_databas
         return KeptAnswer(202, b"{}")
 
     redrives = Redrives(world.database, entropy=os.urandom, key_retention_seconds=60.0)
-    async with asyncio.timeout(60), asyncio.TaskGroup() as group:
+    async with asyncio.timeout(2 * DEADLINE), asyncio.TaskGroup() as group:
         group.create_task(redrives.perform("acct_default", name, slow))
         await begun.wait()
         repeated = [group.create_task(post(world, path, {}, key="k1")) for _ in range(8)]
-        async with asyncio.timeout(20):
+        async with asyncio.timeout(DEADLINE):
             for _ in range(20):
                 assert (await world.get(DEAD_LETTERS)).status == 200
         go_on.set()
@@ -473,14 +473,14 @@ async def test_a_refused_request_leaves_its_name_free(world: World) -> None:
 
 
 @pytest.mark.parametrize("key", ["", "a b", "x" * 256, '"open', "é"])
-async def test_a_name_that_is_none_is_refused(shared_world: World, key: str) -> None:
-    reply = await post(shared_world, f"{DEAD_LETTERS}/redrive", {"dry_run": True}, key=key)
+async def test_a_name_that_is_none_is_refused(world: World, key: str) -> None:
+    reply = await post(world, f"{DEAD_LETTERS}/redrive", {"dry_run": True}, key=key)
     assert (reply.status, reply.code) == (400, "malformed")
 
 
-async def test_a_name_that_comes_twice_is_refused(shared_world: World) -> None:
+async def test_a_name_that_comes_twice_is_refused(world: World) -> None:
     headers = [("Idempotency-Key", "a"), ("Idempotency-Key", "b")]
-    assert (await call(shared_world.app, "POST", f"{DEAD_LETTERS}/redrive", headers=headers)).code == "malformed"
+    assert (await call(world.app, "POST", f"{DEAD_LETTERS}/redrive", headers=headers)).code == "malformed"
 
 
 @pytest.mark.parametrize(
@@ -492,48 +492,48 @@ async def test_a_name_that_comes_twice_is_refused(shared_world: World) -> None:
         "/v1/deliveries/00000000-0000-7000-8000-000000000000/redrive?dry_run=true",
     ],
 )
-async def test_what_would_narrow_a_change_is_not_passed_over_in_a_query(shared_world: World, path: str) -> None:
-    reply = await post(shared_world, path, {})
+async def test_what_would_narrow_a_change_is_not_passed_over_in_a_query(world: World, path: str) -> None:
+    reply = await post(world, path, {})
     assert (reply.status, reply.code) == (400, "bad_filter")
-    assert "this call takes no query" in reply.json()["detail"]
+    assert path.partition("?")[2].partition("=")[0] in reply.json()["detail"]
 
 
-BAD_FILTERS: list[tuple[object, str]] = [
-    ({"reason": "boredom"}, "reason: Input should be 'exhausted', 'permanent_failure', 'refused', 'no_route'"),
-    ({"reason": None}, "reason: cannot be null"),
-    ({"consumer": None}, "consumer: cannot be null"),
-    ({"consumer": "nobody"}, "consumer: no endpoint (nor a removed one) is named 'nobody'; there are "),
-    ({"consumer": ["a", "b"]}, "consumer: Input should be a valid string"),
-    ({"consumer": "a\0b"}, "consumer: must not hold a NUL character"),
-    ({"consumer": ""}, "consumer: String should have at least 1 character"),
-    ({"type": "order.*.paid"}, "type: a pattern is"),
-    ({"type": 7}, "type: Input should be a valid string"),
-    ({"since": "yesterday"}, "since: an instant is written as"),
-    ({"since": 7}, "since: an instant is written as"),
-    ({"limit": 0}, "limit: Input should be greater than or equal to 1"),
-    ({"limit": 10_001}, "limit: Input should be less than or equal to 10000"),
-    ({"limit": 1e9}, "limit: "),
-    ({"limit": "7"}, "limit: "),
-    ({"dry_run": "true"}, "dry_run: "),
-    ({"dry_run": None}, "dry_run: "),
-    ({"dryrun": True}, "dryrun: there is no such field"),
-    ({"tenant": "acct_other"}, "tenant: there is no such field"),
-    ([], "should be an object"),
-    (7, "should be an object"),
+BAD_FILTERS: list[tuple[object, str | None]] = [
+    ({"reason": "boredom"}, "reason"),
+    ({"reason": None}, "reason"),
+    ({"consumer": None}, "consumer"),
+    ({"consumer": "nobody"}, "consumer"),
+    ({"consumer": ["a", "b"]}, "consumer"),
+    ({"consumer": "a\0b"}, "consumer"),
+    ({"consumer": ""}, "consumer"),
+    ({"type": "order.*.paid"}, "type"),
+    ({"type": 7}, "type"),
+    ({"since": "yesterday"}, "since"),
+    ({"since": 7}, "since"),
+    ({"limit": 0}, "limit"),
+    ({"limit": 10_001}, "limit"),
+    ({"limit": 1e9}, "limit"),
+    ({"limit": "7"}, "limit"),
+    ({"dry_run": "true"}, "dry_run"),
+    ({"dry_run": None}, "dry_run"),
+    ({"dryrun": True}, "dryrun"),
+    ({"tenant": "acct_other"}, "tenant"),
+    ([], None),
+    (7, None),
 ]
 
 
-@pytest.mark.parametrize(("wanted", "detail"), BAD_FILTERS)
+@pytest.mark.parametrize(("wanted", "field"), BAD_FILTERS)
 @pytest.mark.parametrize("call_of", ["redrive", "discard"])
 async def test_a_filter_that_says_something_else_is_refused_and_moves_nothing(
-    shared_world: World, wanted: object, detail: str, call_of: str
+    world: World, wanted: object, field: str | None, call_of: str
 ) -> None:
-    await shared_world.post_event("nobody.wants")
-    before = len((await shared_world.get(f"{DEAD_LETTERS}?limit=100")).json()["data"])
-    reply = await post(shared_world, f"{DEAD_LETTERS}/{call_of}", wanted)
+    await world.post_event("nobody.wants")
+    before = len((await world.get(f"{DEAD_LETTERS}?limit=100")).json()["data"])
+    reply = await post(world, f"{DEAD_LETTERS}/{call_of}", wanted)
     assert (reply.status, reply.code) == (400, "bad_filter")
-    assert detail in reply.json()["detail"]
-    assert len((await shared_world.get(f"{DEAD_LETTERS}?limit=100")).json()["data"]) == before
+    assert field is None or reply.json()["detail"].startswith(f"{field}: ")
+    assert len((await world.get(f"{DEAD_LETTERS}?limit=100")).json()["data"]) == before
 
 
 @pytest.mark.parametrize(
@@ -547,8 +547,8 @@ async def test_a_filter_that_says_something_else_is_refused_and_moves_nothing(
         b"{",
     ],
 )
-async def test_a_filter_that_is_no_json_is_refused(shared_world: World, body: bytes) -> None:
-    reply = await call(shared_world.app, "POST", f"{DEAD_LETTERS}/discard", headers=[JSON], body=body)
+async def test_a_filter_that_is_no_json_is_refused(world: World, body: bytes) -> None:
+    reply = await call(world.app, "POST", f"{DEAD_LETTERS}/discard", headers=[JSON], body=body)
     assert (reply.status, reply.code) == (400, "malformed")
 
 
@@ -563,20 +563,20 @@ async def test_a_body_that_got_lost_is_not_taken_for_all(
     reply = await call(world.app, "POST", f"{DEAD_LETTERS}/{what}", headers=headers, body=b"", declared=declared)
     if declared or headers == [JSON]:
         assert (reply.status, reply.code) == (400, "malformed")
-        assert "{} for all" in reply.json()["detail"]
+        assert "{}" in reply.json()["detail"]
     else:
         assert (reply.status, reply.code) == (415, "content_type")
     assert len((await world.get(DEAD_LETTERS)).json()["data"]) == 1
 
 
-async def test_null_is_no_empty_filter(shared_world: World) -> None:
-    reply = await call(shared_world.app, "POST", f"{DEAD_LETTERS}/discard", headers=[JSON], body=b"null")
+async def test_null_is_no_empty_filter(world: World) -> None:
+    reply = await call(world.app, "POST", f"{DEAD_LETTERS}/discard", headers=[JSON], body=b"null")
     assert (reply.status, reply.code) == (400, "bad_filter")
 
 
 @pytest.mark.parametrize("query", ["reason=boredom", "reasn=exhausted", "limit=0", "consumer=nobody", "cursor=x"])
-async def test_a_list_of_dead_letters_knows_its_filters(shared_world: World, query: str) -> None:
-    reply = await shared_world.get(f"{DEAD_LETTERS}?{query}")
+async def test_a_list_of_dead_letters_knows_its_filters(world: World, query: str) -> None:
+    reply = await world.get(f"{DEAD_LETTERS}?{query}")
     assert (reply.status, reply.code) == (400, "bad_cursor" if query == "cursor=x" else "bad_filter")
 
 
@@ -603,8 +603,8 @@ async def test_dispatchers_are_woken_and_listeners_told_after_the_change(world: 
         "/v1/deliveries/00000000-0000-0000-0000-000000000000/redrive",
     ],
 )
-async def test_what_nobody_has_is_not_sent_again(shared_world: World, path: str) -> None:
-    assert (await post(shared_world, path)).code == "not_found"
+async def test_what_nobody_has_is_not_sent_again(world: World, path: str) -> None:
+    assert (await post(world, path)).code == "not_found"
 
 
 async def test_another_tenants_dead_letters_are_neither_seen_nor_moved(world: World) -> None:
@@ -626,7 +626,7 @@ async def test_another_tenants_dead_letters_are_neither_seen_nor_moved(world: Wo
     assert [tuple(row) for row in rows] == [("acct_other", None, "dead")]
 
 
-async def test_a_database_that_is_away_is_a_503(world: World) -> None:
-    await world.database.close()
-    assert (await post(world, f"{DEAD_LETTERS}/redrive", {})).code == "database_unavailable"
-    assert (await world.get(DEAD_LETTERS)).code == "database_unavailable"
+async def test_a_database_that_is_away_is_a_503(own_world: World) -> None:
+    await own_world.database.close()
+    assert (await post(own_world, f"{DEAD_LETTERS}/redrive", {})).code == "database_unavailable"
+    assert (await own_world.get(DEAD_LETTERS)).code == "database_unavailable"

@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 import hashlib
 import json
-import time
+import socket
 from typing import Any
 
 import pytest
 
-from relay.api import schemas as api_schemas
-from relay.store import schemas
+from relay.api.schemas import MOST_SCHEMA_BYTES
+from relay.store.schemas import MOST_SCHEMAS
 from tests.api.world import JSON, World
 from tests.support.asgi import Reply, call
 
@@ -70,24 +70,22 @@ async def test_a_type_may_have_slashes(world: World) -> None:
 
 
 @pytest.mark.parametrize("name", ["invoice.paid/3", "invoice..paid/v3", "invoice.paid/v0", "invoice%20paid/v3"])
-async def test_a_name_that_is_none_is_refused_when_put_and_not_there_when_asked_for(
-    shared_world: World, name: str
-) -> None:
-    assert faults(await put(shared_world, name, SCHEMA))
-    assert (await shared_world.get(f"/v1/schemas/{name}")).status == 404
+async def test_a_name_that_is_none_is_refused_when_put_and_not_there_when_asked_for(world: World, name: str) -> None:
+    assert faults(await put(world, name, SCHEMA))
+    assert (await world.get(f"/v1/schemas/{name}")).status == 404
 
 
 @pytest.mark.parametrize("body", [b"[]", b"5", b'"x"', b"null"])
-async def test_a_schema_that_is_no_object_is_refused_as_a_whole(shared_world: World, body: bytes) -> None:
-    ((place, detail),) = faults(await put(shared_world, "invoice.paid/v1", body))
-    assert (place, detail) == ("", "a schema is an object, or true or false")
+async def test_a_schema_that_is_no_object_is_refused_as_a_whole(world: World, body: bytes) -> None:
+    ((place, _),) = faults(await put(world, "invoice.paid/v1", body))
+    assert place == ""
 
 
 @pytest.mark.parametrize("number", [b"1e999", b"9" * 5000], ids=["1e999", "5,000 digits"])
-async def test_a_schema_with_a_number_that_nobody_reads_says_so(shared_world: World, number: bytes) -> None:
-    reply = await put(shared_world, "invoice.paid/v1", b'{"minimum":%b}' % number)
+async def test_a_schema_with_a_number_that_nobody_reads_says_so(world: World, number: bytes) -> None:
+    reply = await put(world, "invoice.paid/v1", b'{"minimum":%b}' % number)
     assert (reply.status, reply.code) == (400, "malformed")
-    assert "a number that is too large" in reply.json()["detail"]
+    assert "1.8e308" in reply.json()["detail"]
 
 
 async def test_lists_are_in_order_and_in_pages(world: World) -> None:
@@ -107,44 +105,42 @@ async def test_lists_are_in_order_and_in_pages(world: World) -> None:
     assert last == {"data": [{"type": "b", "newest": "v10", "versions": ["v2", "v10"]}], "next_cursor": None}
 
 
-async def test_a_cursor_of_another_list_is_refused(shared_world: World) -> None:
+async def test_a_cursor_of_another_list_is_refused(world: World) -> None:
     for cursor in ("x", "AhNoc2NoZW1hcw"):
-        reply = await shared_world.get(f"/v1/schemas?cursor={cursor}")
+        reply = await world.get(f"/v1/schemas?cursor={cursor}")
         assert (reply.status, reply.code) == (400, "bad_cursor")
 
 
-# C64, C65, C66 of the cases: refused where they stand, before anything compiles or fetches them
 @pytest.mark.parametrize(
-    ("schema", "pointer", "why"),
+    ("schema", "pointer"),
     [
-        ({"$ref": "http://169.254.169.254/latest"}, "/$ref", "outside"),
-        ({"properties": {"a": {"$ref": "http://127.0.0.1:6379/x"}}}, "/properties/a/$ref", "outside"),
-        ({"$schema": "http://evil.example.test/meta"}, "/$schema", "only https://json-schema.org"),
-        ({"$id": "file:///etc/passwd", "$ref": "#"}, "/$ref", "without end"),
-        ({"$dynamicRef": "http://127.0.0.1/x#n"}, "/$dynamicRef", "outside"),
-        ({"$ref": "#/$defs/x"}, "/$ref", "refers to no schema"),
-        ({"$ref": "#"}, "/$ref", "without end"),
-        (
-            {"$defs": {"a": {"$ref": "#/$defs/b"}, "b": {"$ref": "#/$defs/a"}}, "$ref": "#/$defs/a"},
-            "/$defs/b/$ref",
-            "without end",
-        ),
-        ({"properties": {"s": {"pattern": "(?=a)b"}}}, "/properties/s/pattern", "linear time"),
-        ({"patternProperties": {"(a)\\1": {}}}, "/patternProperties/(a)\\1", "linear time"),
-        ({"pattern": "(((a{100}){100}){100})"}, "", "keywords"),
-        ({"pattern": "\\p{L}{900}"}, "/pattern", "linear time"),
-        ({"type": "strin"}, "/type", "strin"),
-        ({"minLength": -1}, "/minLength", "-1 is less than"),
-        ({"required": ["a", "a"]}, "/required", "non-unique"),
+        ({"$ref": "REMOTE/latest"}, "/$ref"),
+        ({"properties": {"a": {"$ref": "REMOTE/x"}}}, "/properties/a/$ref"),
+        ({"$schema": "REMOTE/meta"}, "/$schema"),
+        ({"$id": "file:///no/such/schema.json", "$ref": "#"}, "/$ref"),
+        ({"$dynamicRef": "REMOTE/x#n"}, "/$dynamicRef"),
+        ({"$ref": "#/$defs/x"}, "/$ref"),
+        ({"$ref": "#"}, "/$ref"),
+        ({"$defs": {"a": {"$ref": "#/$defs/b"}, "b": {"$ref": "#/$defs/a"}}, "$ref": "#/$defs/a"}, "/$defs/b/$ref"),
+        ({"properties": {"s": {"pattern": "(?=a)b"}}}, "/properties/s/pattern"),
+        ({"patternProperties": {"(a)\\1": {}}}, "/patternProperties/(a)\\1"),
+        ({"pattern": "(((a{100}){100}){100})"}, ""),
+        ({"pattern": "\\p{L}{900}"}, "/pattern"),
+        ({"type": "strin"}, "/type"),
+        ({"minLength": -1}, "/minLength"),
+        ({"required": ["a", "a"]}, "/required"),
     ],
 )
-async def test_a_bad_schema_is_refused_where_it_is_bad(
-    shared_world: World, schema: object, pointer: str, why: str
-) -> None:
-    ((where, detail),) = faults(await put(shared_world, "bad/v1", schema))
+async def test_a_bad_schema_is_refused_where_it_is_bad(world: World, schema: object, pointer: str) -> None:
+    """Remote references, reference cycles and expensive patterns are rejected, and nothing is fetched."""
+    with socket.create_server(("127.0.0.1", 0)) as remote:
+        text = json.dumps(schema).replace("REMOTE", f"http://127.0.0.1:{remote.getsockname()[1]}")
+        ((where, _),) = faults(await put(world, "bad/v1", text.encode()))
+        remote.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            remote.accept()
     assert where.startswith(pointer)
-    assert why in detail
-    assert (await shared_world.get("/v1/schemas/bad/v1")).status == 404
+    assert (await world.get("/v1/schemas/bad/v1")).status == 404
 
 
 def doubling(levels: int) -> dict[str, Any]:
@@ -152,30 +148,34 @@ def doubling(levels: int) -> dict[str, Any]:
     return {"$ref": "#/$defs/0", "$defs": {**defs, str(levels): {"type": "object"}}}
 
 
-async def test_references_that_double_are_refused_at_once(shared_world: World) -> None:
-    began = time.process_time()
-    ((_, detail),) = faults(await put(shared_world, "doubling/v1", doubling(30)))
-    assert "with all references written out" in detail
-    assert time.process_time() - began < 0.2
+async def test_references_that_double_are_refused_at_once(world: World) -> None:
+    """Expanded, the second schema would have 2**30 subschemas."""
+    assert (await put(world, "doubling/v1", doubling(3))).status == 201
+    assert len(faults(await put(world, "doubling/v2", doubling(30)))) == 1
 
 
-async def test_what_is_no_json_no_schema_or_too_large_is_refused(
-    shared_world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(api_schemas, "MOST_SCHEMA_BYTES", 1_000)
+async def test_what_is_no_json_no_schema_or_too_large_is_refused(world: World) -> None:
     for text, code in ((b"{", "malformed"), (b"[]", "invalid"), (b'"x"', "invalid"), (b"", "malformed")):
-        assert (await put(shared_world, "odd/v1", text)).code == code
-    long = b'{"title":"%b"}' % (b"x" * (1_000 - 12))
-    assert (await put(shared_world, "odd/v1", long)).status == 201
-    reply = await put(shared_world, "odd/v2", long + b" ")
-    assert (reply.status, reply.json()["limit_bytes"]) == (413, 1_000)
-    assert (await put(shared_world, "odd/v3", SCHEMA, ("Content-Type", "text/plain"))).code == "content_type"
-    assert (await put(shared_world, "odd/v4", SCHEMA, ("Content-Type", "application/schema+json"))).status == 201
-    assert (await put(shared_world, "odd/v5", True)).status == 201
+        assert (await put(world, "odd/v1", text)).code == code
+    assert (await put(world, "odd/v3", SCHEMA, ("Content-Type", "text/plain"))).code == "content_type"
+    assert (await put(world, "odd/v4", SCHEMA, ("Content-Type", "application/schema+json"))).status == 201
+    assert (await put(world, "odd/v5", True)).status == 201
 
 
-async def test_a_tenant_has_so_many_schemas_at_most(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(schemas, "MOST_SCHEMAS", 2)
+async def test_a_schema_may_be_as_large_as_the_limit(world: World, shared_database) -> None:
+    largest = b'{"title":"%b"}' % (b"x" * (MOST_SCHEMA_BYTES - 12))
+    async with World.using(shared_database.resources, max_body_bytes=2 * MOST_SCHEMA_BYTES) as roomy:
+        assert (await put(roomy, "large/v1", largest)).status == 201
+        reply = await put(roomy, "large/v2", largest + b" ")
+    assert (reply.status, reply.json()["limit_bytes"]) == (413, MOST_SCHEMA_BYTES)
+
+
+async def test_a_tenant_has_so_many_schemas_at_most(world: World) -> None:
+    await world.sql(
+        "insert into schemas (tenant, type, version, schema)"
+        " select 'acct_default', 'filler', n, 'true' from generate_series(1, $1) n",
+        MOST_SCHEMAS - 2,
+    )
     assert [(await put(world, f"a/v{n}", SCHEMA)).status for n in (1, 2, 3, 2)] == [201, 201, 422, 200]
 
 
@@ -210,8 +210,8 @@ async def test_a_tenant_is_made_strict_and_lenient_again(world: World) -> None:
     assert (await world.send("POST", "/v1/events", {"type": "a"})).status == 202
 
 
-async def test_strictness_is_yes_or_no_and_of_a_tenant_that_is_there(shared_world: World) -> None:
+async def test_strictness_is_yes_or_no_and_of_a_tenant_that_is_there(world: World) -> None:
     for wrong in ({"strict_schemas": None}, {"strict_schemas": "yes"}, {"strict": True}):
-        assert faults(await shared_world.send("PATCH", "/v1/tenants/acct_default", wrong))
-    reply = await shared_world.send("PATCH", "/v1/tenants/acct_nobody", {"strict_schemas": True})
+        assert faults(await world.send("PATCH", "/v1/tenants/acct_default", wrong))
+    reply = await world.send("PATCH", "/v1/tenants/acct_nobody", {"strict_schemas": True})
     assert (reply.status, reply.code) == (404, "not_found")

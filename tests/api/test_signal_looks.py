@@ -11,6 +11,7 @@ from relay.api.signal_looks import Looks
 from relay.store.database import Database
 from relay.store.faults import StoreUnavailable
 from relay.store.signals import Signals, SignalsRead
+from tests.api.world import World
 from tests.support.world import real_ambient
 
 
@@ -31,8 +32,8 @@ class Counted(Signals):
 
 
 @pytest.fixture
-def signals(database: Database) -> Counted:
-    return Counted(database)
+def signals(world: World) -> Counted:
+    return Counted(world.database)
 
 
 @pytest.fixture

@@ -148,7 +148,7 @@ async def test_a_bad_field_is_named(world: World, fields: dict[str, object], poi
 
 
 async def test_a_certificate_that_another_tenants_source_has_can_be_no_others(world: World) -> None:
-    """C155: two tenants mapped to one common name: refused when it is made, and when it is changed."""
+    """Two tenants mapped to one common name: refused when it is made, and when it is changed."""
     await administered(world)
     await world.credentials.tenant(OTHER)
     await made(world, "theirs", auth=["mtls"], certificate_subject="Theirs", tenant=OTHER)

@@ -165,7 +165,7 @@ def test_every_route_has_a_case_here() -> None:
 
 
 async def test_what_is_another_tenants_is_as_if_it_were_not_there(world: World) -> None:
-    """Case C153: by its id, on every route that takes one; the answer is that to an id that nobody has."""
+    """By its id, on every route that takes one; the answer is that to an id that nobody has."""
     tenants = await two(world)
     before = await tenants.state()
     for name, (_, body) in BY_ID.items():
@@ -189,7 +189,7 @@ async def test_a_list_has_nothing_of_another_tenants(world: World, name: str) ->
 @pytest.mark.parametrize("name", sorted(IN_BULK))
 @pytest.mark.parametrize("dry_run", [True, False])
 async def test_what_is_done_in_bulk_reaches_nothing_of_another_tenants(world: World, name: str, dry_run: bool) -> None:
-    """Case C153: with an empty filter, by type, by reason; and another tenant's consumer is one that nobody knows."""
+    """With an empty filter, by type, by reason; and another tenant's consumer is one that nobody knows."""
     tenants = await two(world)
     before = await tenants.state()
     for wanted in ({}, {"type": "invoice.*"}, {"reason": "permanent_failure"}):
@@ -214,7 +214,7 @@ async def test_what_a_tenant_makes_is_its_own_whatever_another_one_has(world: Wo
 
 
 async def test_one_request_name_of_two_tenants_is_two_requests(world: World) -> None:
-    """Case C56, for what is sent again: a name that another tenant used is free."""
+    """An idempotency key that another tenant used for a re-drive is still available."""
     tenants = await two(world)
     named = ("Idempotency-Key", "K")
     for shown in (tenants.ours, tenants.theirs):

@@ -36,11 +36,11 @@ async def test_a_test_event_says_what_it_is(world: World) -> None:
     endpoint = await world.create(name="ledger")
     accepted = await send_test(world, endpoint)
     payload = (await world.get(f"/v1/receipts/{accepted['receipt_id']}/payload")).json()
+    assert payload.pop("message")
     assert payload == {
         "type": "relay.test",
         "endpoint_id": endpoint["id"],
         "consumer": "ledger",
-        "message": "A test event, sent on demand to this endpoint alone.",
     }
 
 
@@ -63,10 +63,10 @@ async def test_a_paused_endpoint_gets_its_test_event_when_it_is_resumed(world: W
 
 
 @pytest.mark.parametrize("endpoint", ["x", "ep_" + "0" * 32])
-async def test_an_endpoint_that_nobody_has_gets_no_test_event(shared_world: World, endpoint: str) -> None:
-    before = await shared_world.count("receipts")
-    assert (await shared_world.send("POST", f"{ENDPOINTS}/{endpoint}/test")).code == "not_found"
-    assert await shared_world.count("receipts") == before
+async def test_an_endpoint_that_nobody_has_gets_no_test_event(world: World, endpoint: str) -> None:
+    before = await world.count("receipts")
+    assert (await world.send("POST", f"{ENDPOINTS}/{endpoint}/test")).code == "not_found"
+    assert await world.count("receipts") == before
 
 
 async def test_a_removed_endpoint_gets_no_test_event(world: World) -> None:
@@ -83,7 +83,7 @@ async def test_another_tenants_endpoint_gets_no_test_event(world: World) -> None
     assert await world.count("receipts") == 0
 
 
-async def test_a_database_that_is_away_is_a_503(world: World) -> None:
-    endpoint = await world.create()
-    await world.database.close()
-    assert (await world.send("POST", f"{ENDPOINTS}/{endpoint['id']}/test")).code == "database_unavailable"
+async def test_a_database_that_is_away_is_a_503(own_world: World) -> None:
+    endpoint = await own_world.create()
+    await own_world.database.close()
+    assert (await own_world.send("POST", f"{ENDPOINTS}/{endpoint['id']}/test")).code == "database_unavailable"

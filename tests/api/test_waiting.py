@@ -11,12 +11,13 @@ from uuid import UUID
 import httpx
 import pytest
 
+from relay.api.receipts import LONGEST_WAIT_SECONDS
 from relay.api.waiting import Waiting
 from relay.domain.delivery import DeliveryMove
 from relay.domain.outcome import OutcomeClass
 from relay.store.receipts import Receipts
 from relay.web.problems import Refused
-from tests.api.world import World
+from tests.api.world import DEADLINE, World
 from tests.support.asgi import served
 from tests.support.world import real_ambient
 
@@ -26,13 +27,15 @@ async def client_of(world: World) -> AsyncIterator[httpx.AsyncClient]:
     """Somebody who asks over a socket, as only a socket shows that a client is there."""
     async with (
         served(world.app) as (host, port),
-        asyncio.timeout(20),
-        httpx.AsyncClient(base_url=f"http://{host}:{port}", timeout=60) as client,
+        asyncio.timeout(LONGEST_WAIT_SECONDS - 5),  # fires before a wait would end by itself
+        httpx.AsyncClient(base_url=f"http://{host}:{port}", timeout=2 * DEADLINE) as client,
     ):
         yield client
 
 
-def wait_for(client: httpx.AsyncClient, accepted: Any, seconds: float = 30) -> asyncio.Task[httpx.Response]:
+def wait_for(
+    client: httpx.AsyncClient, accepted: Any, seconds: float = LONGEST_WAIT_SECONDS
+) -> asyncio.Task[httpx.Response]:
     path = f"/v1/receipts/{accepted['receipt_id']}/wait?timeout={seconds}"
     return asyncio.create_task(client.get(path))
 
@@ -45,7 +48,7 @@ async def until_waiting(world: World, count: int) -> None:
 async def until_nobody_waits() -> None:
     """Return once the loop that looks for all who wait has ended."""
     looking = [task for task in asyncio.all_tasks() if task.get_name() == "waiting for receipts"]
-    async with asyncio.timeout(10):
+    async with asyncio.timeout(DEADLINE):
         await asyncio.gather(*looking)
 
 
@@ -96,26 +99,26 @@ async def test_a_client_that_leaves_is_not_waited_for(world: World) -> None:
         await until_nobody_waits()
 
 
-async def test_a_database_that_is_away_is_told_to_all_who_wait(world: World) -> None:
-    accepted = [await world.post_event() for _ in range(3)]
-    async with client_of(world) as client:
+async def test_a_database_that_is_away_is_told_to_all_who_wait(own_world: World) -> None:
+    accepted = [await own_world.post_event() for _ in range(3)]
+    async with client_of(own_world) as client:
         answers = [wait_for(client, each) for each in accepted]
-        await until_waiting(world, 3)
-        await world.database.close()
+        await until_waiting(own_world, 3)
+        await own_world.database.close()
         replies = await asyncio.gather(*answers)
     assert [reply.json()["code"] for reply in replies] == ["database_unavailable"] * 3
 
 
 @pytest.mark.parametrize("timeout", ["-1", "61", "nan", "inf", "soon", ""])
-async def test_a_time_that_nobody_waits_is_refused(shared_world: World, timeout: str) -> None:
-    accepted = await shared_world.post_event()
-    reply = await shared_world.get(f"/v1/receipts/{accepted['receipt_id']}/wait?timeout={timeout}")
+async def test_a_time_that_nobody_waits_is_refused(world: World, timeout: str) -> None:
+    accepted = await world.post_event()
+    reply = await world.get(f"/v1/receipts/{accepted['receipt_id']}/wait?timeout={timeout}")
     assert (reply.status, reply.code) == (400, "bad_filter")
 
 
 @pytest.mark.parametrize("receipt", ["x", "rcp_" + "0" * 32])
-async def test_a_receipt_that_nobody_has_is_not_waited_for(shared_world: World, receipt: str) -> None:
-    assert (await shared_world.get(f"/v1/receipts/{receipt}/wait")).code == "not_found"
+async def test_a_receipt_that_nobody_has_is_not_waited_for(world: World, receipt: str) -> None:
+    assert (await world.get(f"/v1/receipts/{receipt}/wait")).code == "not_found"
 
 
 def never() -> bool:
@@ -128,23 +131,26 @@ async def test_however_many_wait_one_question_is_asked_at_a_time_and_none_when_n
     watched = world.receipts
     waiting = Waiting(receipts=watched, ambient=real_ambient(), is_draining=never)
     gone = asyncio.get_running_loop().create_future()
-    waits = [asyncio.create_task(waiting.until_closed(each, seconds=30, gone=gone)) for each in receipts * 2]
+    waits = [asyncio.create_task(waiting.until_closed(each, seconds=DEADLINE, gone=gone)) for each in receipts * 2]
     await watched.until(lambda: watched.asked >= 3)
     await world.sql("update receipts set outcome = 'delivered', closed_at = now(), acked = 1")
     await asyncio.gather(*waits)
     await until_nobody_waits()
     assert watched.most_at_once == 1
-    assert watched.asked < 100
+    assert watched.asked < len(receipts)
 
 
 async def test_more_than_may_wait_are_sent_away(world: World) -> None:
     waiting = Waiting(receipts=Receipts(world.database), ambient=real_ambient(), is_draining=never, most_waiting=1)
     receipt = UUID(hex=(await world.post_event())["receipt_id"][4:])
     gone = asyncio.get_running_loop().create_future()
-    first = asyncio.create_task(waiting.until_closed(receipt, seconds=30, gone=gone))
+    first = asyncio.create_task(waiting.until_closed(receipt, seconds=DEADLINE, gone=gone))
     await asyncio.sleep(0)
-    with pytest.raises(Refused, match="overloaded"):
-        await waiting.until_closed(receipt, seconds=30, gone=gone)
+    with pytest.raises(
+        Refused,
+    ) as refused:
+        await waiting.until_closed(receipt, seconds=DEADLINE, gone=gone)
+    assert refused.value.problem.code == "overloaded"
     gone.set_result(None)
     await first
     await waiting.until_closed(receipt, seconds=0, gone=gone)

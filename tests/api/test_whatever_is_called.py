@@ -29,7 +29,7 @@ from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.domain.outcome import OutcomeClass
 from relay.store.health import DISPATCHER
 from tests.api.description import DOCUMENT
-from tests.api.world import ENDPOINTS, World, new_id
+from tests.api.world import DEADLINE, ENDPOINTS, World, new_id
 from tests.support.administration import bearer
 from tests.support.asgi import served
 
@@ -47,6 +47,11 @@ CHECKS_OF_READINESS = [check for check in CHECKS if check is not not_a_server_er
 """Nobody delivers here: after a minute the queue is late, and says so."""
 
 schema = schemathesis.openapi.from_dict(DOCUMENT)
+
+# The coverage phase sends every boundary value of every field, whatever `max_examples` is.
+few = schemathesis.openapi.from_dict(
+    DOCUMENT, config=schemathesis.Config.from_dict({"phases": {"coverage": {"enabled": False}}})
+)
 
 
 @dataclass
@@ -124,13 +129,24 @@ async def _attempted(
     return accepted
 
 
+@few.parametrize()
+@settings(max_examples=2, derandomize=True, suppress_health_check=list(HealthCheck))
+def test_a_call_is_answered_as_described(case: Case[Any], known: Known) -> None:
+    _check(case, known)
+
+
+@pytest.mark.slow
 @schema.parametrize()
 @settings(max_examples=20, derandomize=True, suppress_health_check=list(HealthCheck))
-def test_a_call_is_answered_as_described(case: Case[Any], known: Known) -> None:
+def test_boundary_values_and_many_random_requests_get_documented_responses(case: Case[Any], known: Known) -> None:
+    _check(case, known)
+
+
+def _check(case: Case[Any], known: Known) -> None:
     _make_real(case, known)
     _make_short(case)
     checks = CHECKS if case.path != "/readyz" else CHECKS_OF_READINESS
-    case.call_and_validate(base_url=known.base_url, checks=checks, headers=_credential(case, known))
+    case.call_and_validate(base_url=known.base_url, checks=checks, headers=_credential(case, known), timeout=DEADLINE)
 
 
 def _credential(case: Case[Any], known: Known) -> dict[str, str]:

@@ -10,7 +10,7 @@ import json
 import os
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Iterable, Mapping
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 from uuid import UUID
@@ -49,7 +49,7 @@ from relay.store.signed_requests import SignedRequests
 from relay.store.vault import Vault, new_key
 from relay.store.wakeups import WakeupSender
 from relay.transports.chat import Platforms
-from relay.web.judging import Judge
+from relay.web.judging import Judge, JudgeLimits
 from relay.web.once import Once
 from relay.web.proving import Prover
 from relay.web.serving import by_path
@@ -62,6 +62,9 @@ _T = TypeVar("_T")
 JSON = ("Content-Type", "application/json")
 MAX_BODY_BYTES = 65_536
 READY_LATE_SECONDS = 60.0
+DEADLINE = 60.0
+"""A timeout that must not fire, even on a busy machine."""
+_VAULT_KEY = new_key()
 ENDPOINTS = "/v1/endpoints"
 URL = "https://example.com/hook"
 
@@ -71,6 +74,38 @@ Headers = Iterable[tuple[str, str]]
 def new_id() -> UUID:
     """An id of now."""
     return ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
+
+
+def attempt_record(
+    claimed: ClaimedDelivery,
+    move: DeliveryMove,
+    outcome_class: OutcomeClass,
+    *,
+    status_code: int | None = 200,
+    reason: str | None = None,
+    dead_reason: DeadReason | None = None,
+    delay_seconds: float = 0.0,
+) -> AttemptRecord:
+    """Build the record of an attempt at a claimed delivery."""
+    return AttemptRecord(
+        delivery_id=claimed.id,
+        lease_token=claimed.lease_token,
+        receipt_id=claimed.receipt_id,
+        endpoint_id=claimed.endpoint_id,
+        claimed_at=claimed.claimed_at,
+        attempt=claimed.attempt,
+        generation=claimed.generation,
+        outcome_class=outcome_class,
+        move=move,
+        delay_seconds=delay_seconds,
+        dead_reason=dead_reason,
+        reason=reason,
+        status_code=status_code,
+        error_class=None,
+        snippet="thanks",
+        phases=Phases(wait_ms=1.0, connect_ms=2.0, send_ms=0.5, first_byte_ms=3.0, total_ms=7.0),
+        display_url=URL,
+    )
 
 
 class Watched(Receipts):
@@ -94,7 +129,7 @@ class Watched(Receipts):
 
     async def until(self, holds: Callable[[], bool]) -> None:
         """Return once `holds()`, looked at after each question. Raises `TimeoutError`."""
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(DEADLINE):
             while not holds():
                 self._changed.clear()
                 await self._changed.wait()
@@ -115,7 +150,7 @@ class Counted(WakeupSender):
 
     async def until_sent(self, count: int) -> None:
         """Return once so many were sent. Raises `TimeoutError`."""
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(DEADLINE):
             while self.sent < count:
                 self._changed.clear()
                 await self._changed.wait()
@@ -129,6 +164,32 @@ class Switch:
 
     def __call__(self) -> bool:
         return self.is_on
+
+
+@dataclass(frozen=True, slots=True)
+class Resources:
+    """The parts of a world that are expensive to create: its connection pools and the schema validator's processes."""
+
+    dsn: str
+    database: Database
+    barrier_database: Database
+    judge: Judge
+
+    @classmethod
+    @asynccontextmanager
+    async def open(cls, dsn: str) -> AsyncIterator[Resources]:
+        async with AsyncExitStack() as stack:
+            database = await Database.connect(
+                dsn, name="relay-tests", size=4, within=DEADLINE, connect_seconds=DEADLINE
+            )
+            stack.push_async_callback(database.close)
+            barrier_database = await Database.connect(
+                dsn, name=BARRIER, size=1, commits=Commits.AS_SERVER_SAYS, connect_seconds=DEADLINE
+            )
+            stack.push_async_callback(barrier_database.close)
+            judge = Judge(JudgeLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE))
+            stack.push_async_callback(judge.close)
+            yield cls(dsn, database, barrier_database, judge)
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,17 +216,30 @@ class World:
 
     @classmethod
     @asynccontextmanager
-    async def over(cls, dsn: str, *, quorum: int = 1) -> AsyncIterator[World]:
-        """A process over that database."""
-        database = await Database.connect(dsn, name="relay-tests", size=4)
-        vault, ambient, draining, ear = Vault([new_key()]), real_ambient(), Switch(), Ear()
+    async def over(cls, dsn: str, **options: Any) -> AsyncIterator[World]:
+        """Start a world with its own connections to that database. The options are those of `using`."""
+        async with Resources.open(dsn) as resources, cls.using(resources, **options) as world:
+            yield world
+
+    @classmethod
+    @asynccontextmanager
+    async def using(
+        cls,
+        resources: Resources,
+        *,
+        quorum: int = 1,
+        quorum_seconds: float = DEADLINE,
+        max_body_bytes: int = MAX_BODY_BYTES,
+    ) -> AsyncIterator[World]:
+        """Start a world on existing resources, and leave them open afterwards."""
+        dsn, database, judge = resources.dsn, resources.database, resources.judge
+        vault, ambient, draining, ear = Vault([_VAULT_KEY]), real_ambient(), Switch(), Ear()
         endpoints = Endpoints(database, vault)
         destinations = Destinations(database, vault, default_retry=DEFAULT)
         receipts, wakeups = Watched(database), Counted(database)
         queue, health = Queue(database, database), Health(database)
-        schemas, judge = Schemas(database), Judge()
-        waiting = await Database.connect(dsn, name=BARRIER, size=1, commits=Commits.AS_SERVER_SAYS)
-        barrier = Barrier(waiting, quorum=quorum, seconds=0.25, ambient=ambient, emit=ear)
+        schemas = Schemas(database)
+        barrier = Barrier(resources.barrier_database, quorum=quorum, seconds=quorum_seconds, ambient=ambient, emit=ear)
         await barrier.check()
         prover = prover_of(database, vault, ambient)
         gateway = create_gateway(
@@ -176,7 +250,7 @@ class World:
             ambient=ambient,
             emit=ear,
             barrier=barrier,
-            limits=IngestLimits(MAX_BODY_BYTES, 4 * MAX_BODY_BYTES),
+            limits=IngestLimits(max_body_bytes, 4 * max_body_bytes),
         )
         api = create_api(
             ApiDeps(
@@ -205,7 +279,7 @@ class World:
                 platforms=Platforms(),
                 limits=EndpointLimits(in_flight=32, most_in_flight=256, most_timeout_seconds=55.0, retry=DEFAULT),
                 secret_overlap_seconds=3600.0,
-                max_body_bytes=MAX_BODY_BYTES,
+                max_body_bytes=max_body_bytes,
                 ready_late_seconds=READY_LATE_SECONDS,
                 wake=gateway.wakeups.announce,
                 send_test=gateway.trial.send,
@@ -213,6 +287,8 @@ class World:
                 is_leaving=draining,
                 is_draining=draining,
                 version="1.2.3",
+                ready_check_seconds=DEADLINE,
+                credential_turn_seconds=DEADLINE,
             )
         )
         app = by_path(gateway.routes, api)
@@ -236,10 +312,7 @@ class World:
                     prover,
                 )
         finally:
-            await gateway.drain(5.0)
-            await judge.close()
-            await waiting.close()
-            await database.close()
+            await gateway.drain(DEADLINE)
 
     async def get(self, path: str, *headers: tuple[str, str]) -> Reply:
         """Ask for something."""
@@ -256,7 +329,7 @@ class World:
         waiting = (
             "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
         )
-        async with asyncio.timeout(10), self.database.transaction() as holder:
+        async with asyncio.timeout(DEADLINE), self.database.transaction() as holder:
             await holder.execute("select from endpoints for no key update")
             racing = asyncio.gather(*changes)
             while await holder.fetchval(waiting) < len(changes):
@@ -317,33 +390,11 @@ class World:
         self,
         move: DeliveryMove,
         outcome_class: OutcomeClass,
-        *,
-        status_code: int | None = 200,
-        reason: str | None = None,
-        dead_reason: DeadReason | None = None,
-        delay_seconds: float = 0.0,
+        **facts: Any,
     ) -> ClaimedDelivery:
         """Claim the one delivery that is due, and record what came of it."""
         claimed = await self.claim()
-        record = AttemptRecord(
-            delivery_id=claimed.id,
-            lease_token=claimed.lease_token,
-            receipt_id=claimed.receipt_id,
-            endpoint_id=claimed.endpoint_id,
-            claimed_at=claimed.claimed_at,
-            attempt=claimed.attempt,
-            generation=claimed.generation,
-            outcome_class=outcome_class,
-            move=move,
-            delay_seconds=delay_seconds,
-            dead_reason=dead_reason,
-            reason=reason,
-            status_code=status_code,
-            error_class=None,
-            snippet="thanks",
-            phases=Phases(wait_ms=1.0, connect_ms=2.0, send_ms=0.5, first_byte_ms=3.0, total_ms=7.0),
-            display_url=URL,
-        )
+        record = attempt_record(claimed, move, outcome_class, **facts)
         recorded = await self.queue.record([record])
         assert not recorded.lost
         return claimed

@@ -1,22 +1,22 @@
-"""Fixtures of the console's tests."""
-
-from __future__ import annotations
-
-from collections.abc import AsyncIterator
+"""Fixtures for the console tests."""
 
 import pytest
 
-from tests.console.world import Browser, ConsoleWorld
+from tests.api.database import async_fixture, pytest_itemcollected, shared_database
+from tests.api.world import World
+from tests.console.world import ConsoleWorld
+
+__all__ = ["pytest_itemcollected", "shared_database"]
+
+
+@async_fixture
+async def world(shared_database):
+    """The console on a database in its freshly migrated state."""
+    async with shared_database.restored() as resources, World.using(resources) as relay:
+        yield ConsoleWorld.beside(relay)
 
 
 @pytest.fixture
-async def world(database_dsn: str) -> AsyncIterator[ConsoleWorld]:
-    """The console over a fresh database."""
-    async with ConsoleWorld.over(database_dsn) as made:
-        yield made
-
-
-@pytest.fixture
-def browser(world: ConsoleWorld) -> Browser:
-    """A browser that was never here."""
+def browser(world):
+    """A client without a cookie."""
     return world.browser()

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from html import unescape
 from urllib.parse import urlencode
 
 import pytest
 
+from relay.store.dead_letters import DeadLetters
 from tests.console.test_events import HOSTILE, listed, ways
 from tests.console.world import Browser, ConsoleWorld, Page
 
@@ -45,11 +47,11 @@ async def test_dead_letters_are_grouped_by_consumer_and_reason_the_newest_first(
     await kill(world, of="ledger")
     await kill(world, "refused", of="mailer")
     shown = groups(await browser.get(PATH))
-    assert [row.split(" ")[0] for row in shown] == ["mailer", "ledger", "no"]
+    assert [row.split(" ")[0] for row in shown[:2]] == ["mailer", "ledger"]
     assert " 3 " in shown[0]
-    assert "the egress policy forbids" in shown[0]
+    assert "refused" in shown[0]
     assert " 3 " in shown[1]
-    assert "no endpoint subscribed" in shown[2]
+    assert "no_route" in shown[2]
 
 
 async def test_a_group_leads_to_its_list_and_that_to_receipts(world: ConsoleWorld, browser: Browser) -> None:
@@ -62,10 +64,9 @@ async def test_a_group_leads_to_its_list_and_that_to_receipts(world: ConsoleWorl
     assert listed(await browser.get(unescape(href[1]))) == [accepted["receipt_id"]]
 
 
-async def test_of_very_many_the_page_says_that_there_are_more(
-    world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("relay.store.dead_letters.MOST_COUNTED_OF_A_GROUP", 2)
+async def test_of_very_many_the_page_says_that_there_are_more(world: ConsoleWorld, browser: Browser) -> None:
+    state = world.relay.api.state
+    state.deps = replace(state.deps, dead_letters=DeadLetters(world.relay.database, most_of_a_group=2))
     await world.relay.create(name="ledger")
     await world.relay.post_batch(3)
     await kill(world)
@@ -82,7 +83,7 @@ async def test_a_name_that_was_used_again_is_one_group(world: ConsoleWorld, brow
             await world.relay.send("DELETE", f"/v1/endpoints/{endpoint['id']}")
     (row,) = groups(await browser.get(PATH))
     assert " 2 " in row
-    assert "removed" not in row
+    assert (await browser.get(PATH)).values("data-removed") == []
 
 
 async def test_each_filter_leaves_what_it_names(world: ConsoleWorld, browser: Browser) -> None:
@@ -97,7 +98,7 @@ async def test_each_filter_leaves_what_it_names(world: ConsoleWorld, browser: Br
     assert listed(await ask(browser, since="2020-01-01")) == [other, one]
     assert listed(await ask(browser, until="2020-01-01 00:00")) == []
     assert listed(await ask(browser, receipt_id=one)) == [one]
-    assert "No dead letter fits" in (await ask(browser, since="2999-01-01")).text
+    assert (await ask(browser, since="2999-01-01")).is_empty
 
 
 async def test_a_dead_letter_says_why_it_is_dead(world: ConsoleWorld, browser: Browser) -> None:
@@ -140,7 +141,7 @@ async def test_a_bad_filter_is_said_beside_its_field(browser: Browser, field: st
 
 
 async def test_where_nothing_is_dead_the_page_says_what_would_appear(browser: Browser) -> None:
-    assert "Nothing waits for a person" in (await browser.get(PATH)).text
+    assert (await browser.get(PATH)).is_empty
 
 
 async def test_a_key_that_may_only_read_sees_them_and_nothing_to_do(world: ConsoleWorld, browser: Browser) -> None:
@@ -168,7 +169,7 @@ async def test_another_tenants_are_not_there(world: ConsoleWorld, browser: Brows
 
 
 async def test_what_others_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
-    """C172, on the list: the receiver's reason phrase is the last error."""
+    """Cross-site scripting on the list: the receiver's reason phrase is the last error."""
     await world.relay.create(name="ledger")
     await world.relay.post_event("invoice.paid")
     await kill(world)

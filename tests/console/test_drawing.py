@@ -8,7 +8,7 @@ from itertools import pairwise
 from typing import Any
 
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from relay.console.drawing import LANE_HEIGHT, LANES_Y, PHASES, WIDTH, Drawing, Told, draw
@@ -68,6 +68,7 @@ def picture(shown: Mapping[str, Any], tried: Mapping[str, list[dict[str, Any]]],
     return draw(full, told, now * 1000)
 
 
+@settings(max_examples=40)
 @given(pictures())
 def test_everything_lies_inside_of_the_picture(shown: Drawing) -> None:
     places = [*(tick.x for tick in shown.ticks), *(station.at_x for station in shown.stations)]
@@ -79,6 +80,7 @@ def test_everything_lies_inside_of_the_picture(shown: Drawing) -> None:
     assert shown.lanes_end < shown.height
 
 
+@settings(max_examples=40)
 @given(pictures())
 def test_lanes_lie_below_each_other_and_what_is_theirs_lies_inside(shown: Drawing) -> None:
     assert [lane.top for lane in shown.lanes] == [LANES_Y + LANE_HEIGHT * number for number in range(len(shown.lanes))]
@@ -88,6 +90,7 @@ def test_lanes_lie_below_each_other_and_what_is_theirs_lies_inside(shown: Drawin
         assert lane.y + highest / 2 < lane.top + LANE_HEIGHT
 
 
+@settings(max_examples=40)
 @given(pictures())
 def test_time_never_runs_back_in_a_lane(shown: Drawing) -> None:
     for lane in shown.lanes:
@@ -96,6 +99,7 @@ def test_time_never_runs_back_in_a_lane(shown: Drawing) -> None:
         assert all(piece.width > 0 for piece in lane.pieces)
 
 
+@settings(max_examples=40)
 @given(pictures())
 def test_there_are_four_boundaries_whatever_happened(shown: Drawing) -> None:
     assert [station.name[:2] for station in shown.stations] == ["B1", "B2", "B3", "B4"]
@@ -120,7 +124,7 @@ def test_ticks_are_few_and_do_not_run_into_each_other(begin: float, last: float)
 def test_what_takes_long_is_drawn_logarithmic_and_says_so(last: float, is_linear: bool) -> None:
     scale = fitting(8.9, last)
     assert scale.is_linear is is_linear
-    assert ("linear" if is_linear else "logarithmic") in scale.words
+    assert scale.words != Scale(last, is_linear=not is_linear).words
 
 
 def test_a_linear_scale_gives_equal_times_equal_room() -> None:

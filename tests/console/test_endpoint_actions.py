@@ -10,9 +10,11 @@ from typing import Any
 import pytest
 
 from relay.console.endpoint_actions import owed_words
+from relay.console.endpoint_look import counted
 from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.domain.outcome import OutcomeClass
 from relay.store.endpoint_health import MOST_COUNTED
+from relay.web.story.signals import whole
 from tests.console.world import Browser, ConsoleWorld, Page
 
 PATH = "/console/endpoints"
@@ -56,7 +58,7 @@ async def test_whoever_may_only_look_is_refused_at_each(world: ConsoleWorld, act
     browser = world.browser()
     await browser.sign_in((await world.relay.credentials.key("read")).secret)
     page = await (browser.get if method == "get" else browser.post)(at(endpoint, action))
-    assert (page.status, "scope admin" in page.text) == (403, True)
+    assert (page.status, "admin" in page.alert) == (403, True)
     rows = await world.relay.sql("select status::text, removed_at, revision from endpoints")
     assert [tuple(row) for row in rows] == [("active", None, 1)]
 
@@ -130,7 +132,7 @@ async def test_pausing_what_its_own_answer_disabled_says_that_it_stays_so(
 ) -> None:
     endpoint = await world.relay.create(name="ledger")
     await world.relay.sql("update endpoints set status = 'disabled', status_reason = 'gone'")
-    assert "it stays disabled" in (await browser.get(at(endpoint, "pause"))).text
+    assert "disabled" in (await browser.get(at(endpoint, "pause"))).text
     page = await do(browser, endpoint, "pause")
     assert page.location.endswith("said=endpoint_still_disabled")
 
@@ -153,7 +155,8 @@ async def test_a_rotation_that_is_sent_twice_rotates_once(world: ConsoleWorld, b
     await browser.post(at(endpoint, "rotate"), {"seen": seen})
     (before,) = await world.relay.sql("select secret_id, previous_secret_id from endpoints")
     page = await browser.post(at(endpoint, "rotate"), {"seen": seen})
-    assert (page.status, "was not rotated" in page.text) == (422, True)
+    assert page.status == 422
+    assert page.alert
     (after,) = await world.relay.sql("select secret_id, previous_secret_id from endpoints")
     assert after == before
 
@@ -161,20 +164,25 @@ async def test_a_rotation_that_is_sent_twice_rotates_once(world: ConsoleWorld, b
 async def test_of_two_forms_that_rotate_at_once_one_does(world: ConsoleWorld) -> None:
     endpoint = await world.relay.create(name="ledger")
     pages = await world.relay.race_for_endpoints(*(do(world.browser(), endpoint, "rotate", once=each) for each in "ab"))
-    assert sorted((page.status, "was not rotated" in page.text) for page in pages) == [(200, False), (422, True)]
+    assert sorted((page.status, bool(_SECRET.search(page.markup))) for page in pages) == [(200, True), (422, False)]
 
 
 async def test_of_github_nobody_is_told_that_two_secrets_sign(world: ConsoleWorld, browser: Browser) -> None:
-    endpoint = await world.relay.create(name="ledger", signature="github")
-    assert "signs at once and alone" in (await browser.get(at(endpoint, "rotate"))).text
-    assert "The old one signs" not in (await do(browser, endpoint, "rotate")).text
+    github = await world.relay.create(name="ledger", signature="github")
+    explained = (await browser.get(at(github, "rotate"))).text
+    assert (await do(browser, github, "rotate")).values("datetime") == []
+
+    await world.relay.send("DELETE", f"/v1/endpoints/{github['id']}")
+    usual = await world.relay.create(name="ledger")
+    assert (await browser.get(at(usual, "rotate"))).text != explained
+    assert len((await do(browser, usual, "rotate")).values("datetime")) == 1
 
 
 async def test_a_chats_token_is_given_and_shown_nowhere(world: ConsoleWorld, browser: Browser) -> None:
     endpoint = await world.relay.create(name="chat", url="telegram://-1001", secret=TOKEN)
-    wrong = await do(browser, endpoint, "rotate", secret="no token")
+    wrong = await do(browser, endpoint, "rotate", secret="not-a-token")
     assert (wrong.status, 'id="secret-wrong"' in wrong.markup) == (422, True)
-    assert "no token" not in wrong.markup
+    assert "not-a-token" not in wrong.markup
     page = await do(browser, endpoint, "rotate", secret=f"2:{'b' * 35}")
     assert page.location == f"{PATH}/{endpoint['id']}?said=endpoint_token_changed"
 
@@ -193,15 +201,15 @@ async def test_a_test_leads_to_what_came_of_it_and_to_its_receipt(world: Console
     page = await browser.get(sent.location)
     (row,) = await world.relay.sql("select id from receipts")
     assert f'href="/console/receipts/rcp_{row["id"].hex}"' in page.markup
-    assert "… pending" in page.text
+    assert page.values("data-status") == ["pending"]
     assert "hx-trigger" in page.markup
 
 
 @pytest.mark.parametrize(
-    ("move", "outcome", "reason", "said"),
+    ("move", "outcome", "reason", "status"),
     [
-        (DeliveryMove.ACK, OutcomeClass.SUCCESS, None, "✓ delivered"),
-        (DeliveryMove.BURY, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, "✗ dead letter"),
+        (DeliveryMove.ACK, OutcomeClass.SUCCESS, None, "delivered"),
+        (DeliveryMove.BURY, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, "dead"),
     ],
 )
 async def test_a_test_that_is_over_says_how_it_ended_and_does_not_look_again(
@@ -210,13 +218,13 @@ async def test_a_test_that_is_over_says_how_it_ended_and_does_not_look_again(
     move: DeliveryMove,
     outcome: OutcomeClass,
     reason: DeadReason | None,
-    said: str,
+    status: str,
 ) -> None:
     endpoint = await world.relay.create(name="ledger")
     sent = await do(browser, endpoint, "test")
     await world.relay.attempt(move, outcome, dead_reason=reason)
     page = await browser.get(sent.location)
-    assert said in page.text
+    assert page.values("data-status") == [status]
     assert "hx-trigger" not in page.markup.partition('id="tested"')[2]
 
 
@@ -232,24 +240,18 @@ async def test_a_removal_says_what_is_owed_and_ends_the_endpoint(world: ConsoleW
     endpoint = await world.relay.create(name="ledger")
     await world.relay.post_event("invoice.paid")
     await world.relay.post_event("invoice.paid")
-    assert "It is owed 2 deliveries now" in (await browser.get(at(endpoint, "remove"))).text
+    assert owed_words(2) in (await browser.get(at(endpoint, "remove"))).text
     page = await do(browser, endpoint, "remove")
     assert (page.status, page.location) == (303, f"{PATH}?said=endpoint_removed")
     assert (await world.relay.get(f"/v1/endpoints/{endpoint['id']}")).status == 404
 
 
-@pytest.mark.parametrize(
-    ("owed", "said"),
-    [
-        (0, "It is owed nothing now"),
-        (1, "It is owed 1 delivery now"),
-        (7, "It is owed 7 deliveries now"),
-        (MOST_COUNTED, "or more deliveries now"),
-        (2 * MOST_COUNTED, "or more deliveries now"),
-    ],
-)
-def test_what_is_owed_is_never_said_to_be_less(owed: int, said: str) -> None:
-    assert said in owed_words(owed)
+def test_what_is_owed_is_never_said_to_be_less() -> None:
+    assert len({owed_words(owed) for owed in (0, 1, 7, MOST_COUNTED)}) == 4
+    assert "1" in owed_words(1)
+    assert "7" in owed_words(7)
+    assert counted(MOST_COUNTED) != whole(MOST_COUNTED)
+    assert counted(MOST_COUNTED) in owed_words(MOST_COUNTED) == owed_words(2 * MOST_COUNTED)
 
 
 @pytest.mark.parametrize("action", ACTIONS)

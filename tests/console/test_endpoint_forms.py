@@ -96,8 +96,9 @@ async def test_what_the_form_says_of_empty_fields_is_what_comes_of_them(world: C
     await browser.post(NEW, {"name": "chat", "url": "telegram://-1001", "secret": f"1:{'a' * 35}"})
     chat = (await world.relay.get("/v1/endpoints")).json()["data"][0]
     assert (chat["rate_per_second"], chat["burst"], chat["max_in_flight"], chat["signature"]) == (2.0, 3, 1, "none")
-    for said in ("Empty: 10; a chat has 2.", "Empty: 20; a chat has 3.", "a chat has 1.", "empty is every type"):
-        assert said in form.text
+    for field, defaults in {"rate_per_second": ["10", "2"], "burst": ["20", "3"], "max_in_flight": ["1"]}.items():
+        (hint,) = form.texts(f'id="{field}-hint"')
+        assert re.findall(r"\d+", hint) == defaults
 
 
 async def test_the_secret_stands_in_the_answer_to_the_creation_alone(world: ConsoleWorld, browser: Browser) -> None:
@@ -115,7 +116,7 @@ async def test_a_form_that_is_sent_twice_makes_one_endpoint(world: ConsoleWorld,
     fields = {"name": "ledger", "url": URL}
     await browser.post(NEW, fields)
     again = await browser.post(NEW, fields)
-    assert (again.status, "another endpoint has this name" in again.text) == (422, True)
+    assert (again.status, 'id="name-wrong"' in again.markup) == (422, True)
     await only_one(world)
 
 
@@ -249,7 +250,7 @@ async def test_of_two_edits_at_once_the_later_is_shown_what_the_first_made(world
     endpoint = await world.relay.create(name="ledger", burst=5)
     pages = await world.relay.race_for_endpoints(*(edit(world.browser(), endpoint, burst=each) for each in "67"))
     first, later = sorted(pages, key=lambda page: page.status)
-    assert (first.status, later.status, "Somebody changed this endpoint" in later.text) == (303, 422, True)
+    assert (first.status, later.status, bool(later.alert)) == (303, 422, True)
     assert fields_of(later)["burst"] == str((await shown(world, endpoint))["burst"])
 
 
@@ -260,7 +261,7 @@ async def test_what_somebody_changed_meanwhile_is_not_written_over(world: Consol
     await world.relay.send("PATCH", f"/v1/endpoints/{endpoint['id']}", {"burst": 9})
     page = await browser.post(where, mine | {"burst": "6"})
     assert (page.status, fields_of(page)["burst"]) == (422, "9")
-    assert "Somebody changed this endpoint" in page.text
+    assert page.alert
     assert (await shown(world, endpoint))["burst"] == 9
 
 

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from relay.console import endpoints as endpoints_page
+from relay.console.endpoint_look import breaker_words, success_of, why_of
 from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.domain.outcome import OutcomeClass
 from tests.console.world import Browser, ConsoleWorld, Page
@@ -48,12 +49,13 @@ async def test_an_endpoint_is_a_row_that_leads_to_its_page(world: ConsoleWorld, 
     made = await world.relay.create(name="ledger", event_types=["invoice.*"])
     page = await browser.get(PATH)
     assert listed(page) == [made["id"]]
-    for shown in ("ledger", "✓ active", "none within a day", "invoice.*", "https://example.com/hook"):
+    assert page.states == ["good", "wait"]
+    for shown in ("ledger", "invoice.*", "https://example.com/hook"):
         assert shown in page.text
 
 
 async def test_a_list_without_endpoints_says_what_would_fill_it(browser: Browser) -> None:
-    assert "There is no endpoint yet" in (await browser.get(PATH)).text
+    assert (await browser.get(PATH)).is_empty
 
 
 async def test_the_list_says_how_each_endpoint_does(world: ConsoleWorld, browser: Browser) -> None:
@@ -62,7 +64,7 @@ async def test_the_list_says_how_each_endpoint_does(world: ConsoleWorld, browser
     await fail(world)
     await world.relay.post_event()
     text = (await browser.get(PATH)).text
-    assert "! 1 of 2" in text
+    assert success_of(attempts=2, succeeded=1).words in text
     assert "7.0 ms / 7.0 ms" in text
 
 
@@ -82,9 +84,9 @@ async def test_a_filter_leaves_the_endpoints_of_one_state(world: ConsoleWorld, b
     assert listed(await browser.get(f"{PATH}?state=active")) == [active["id"]]
     page = await browser.get(f"{PATH}?state=paused")
     assert listed(page) == [paused["id"]]
-    assert "‖ paused" in page.text
-    assert "A person paused it" in page.text
-    assert "No endpoint fits this filter" in (await browser.get(f"{PATH}?state=disabled")).text
+    assert page.states[0] == "warn"
+    assert page.texts("why-closed") == [why_of({"state": "paused"})]
+    assert (await browser.get(f"{PATH}?state=disabled")).is_empty
 
 
 async def test_a_state_that_there_is_not_is_said_beside_its_field(browser: Browser) -> None:
@@ -93,11 +95,8 @@ async def test_a_state_that_there_is_not_is_said_beside_its_field(browser: Brows
     assert "state-wrong" in page.markup
 
 
-async def test_pages_have_every_endpoint_once(
-    world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(endpoints_page, "PAGE", 2)
-    made = [(await world.relay.create(name=f"e{number}"))["id"] for number in range(5)]
+async def test_pages_have_every_endpoint_once(world: ConsoleWorld, browser: Browser) -> None:
+    made = [(await world.relay.create(name=f"e{number}"))["id"] for number in range(endpoints_page.PAGE + 2)]
     seen: list[str] = []
     path: str | None = PATH
     while path:
@@ -127,9 +126,14 @@ async def test_the_detail_has_rates_times_gates_and_the_configuration(world: Con
     made = await world.relay.create(name="ledger", retry={"preset": "patient"}, timeout_seconds=7.5)
     await succeed(world)
     await fail(world)
-    text = (await detail(browser, made)).text
-    for shown in ("50 % (1 of 2)", "7.0 ms", "Closed: ", "of 20 requests may go at once", "preset patient", "7.5 s"):
-        assert shown in text
+    page = await detail(browser, made)
+    (attempts,), (bucket,) = page.texts('aria-labelledby="attempts"'), page.texts('aria-labelledby="bucket"')
+    assert "50 %" in attempts
+    assert "7.0 ms" in attempts
+    assert "20" in bucket
+    assert page.values("data-breaker") == ["closed"]
+    assert "patient" in page.text
+    assert "7.5 s" in page.text
 
 
 async def test_an_open_breaker_is_said_in_words(world: ConsoleWorld, browser: Browser) -> None:
@@ -139,10 +143,9 @@ async def test_an_open_breaker_is_said_in_words(world: ConsoleWorld, browser: Br
         " cooldown_until = now() + interval '1 minute'"
     )
     page = await detail(browser, made)
-    assert "✗ active, breaker open" in page.text
-    assert "Open: attempts failed in a row" in page.text
-    assert 'aria-label="The breaker is open"' in page.markup
-    assert "✗ active, breaker open" in (await browser.get(PATH)).text
+    assert (page.states[0], page.values("data-breaker")) == ("bad", ["open"])
+    assert breaker_words({"state": "open", "failures": 5}) in page.text
+    assert (await browser.get(PATH)).states[0] == "bad"
 
 
 async def test_deliveries_lead_to_their_receipts_and_are_filtered_by_status(
@@ -154,8 +157,8 @@ async def test_deliveries_lead_to_their_receipts_and_are_filtered_by_status(
     page = await detail(browser, made, "?status=pending")
     (only,) = set(re.findall(r'class="mono id" href="/console/receipts/(rcp_[0-9a-f]{32})"', page.markup))
     assert only == failed
-    assert "waits for: retry" in page.text
-    assert "No delivery has this status" in (await detail(browser, made, "?status=dead")).text
+    assert "retry" in page.texts('class="said"')[0]
+    assert (await detail(browser, made, "?status=dead")).is_empty
     assert (await detail(browser, made, "?status=odd")).status == 400
 
 
@@ -176,7 +179,7 @@ async def test_an_id_that_nobody_has_is_not_found(browser: Browser, text: str) -
 
 
 async def test_what_a_sender_or_a_receiver_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
-    """C172, on the list of endpoints, in the detail and among its failures."""
+    """Cross-site scripting on the list of endpoints, in the detail and among its failures."""
     made = await world.relay.create(name=HOSTILE, headers={"X-A": "<img src=x onerror=alert(2)>"})
     await fail(world, HOSTILE)
     await world.relay.sql("update endpoints set status = 'disabled', status_reason = $1", f"410 {HOSTILE}")

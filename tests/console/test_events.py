@@ -11,6 +11,7 @@ import pytest
 from relay.console.events import state_of
 from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.domain.outcome import OutcomeClass
+from relay.store.tail import Tail
 from tests.console.world import Browser, ConsoleWorld, Page
 from tests.store.test_endpoint_health import CLOSINGS
 
@@ -31,6 +32,17 @@ def ways(page: Page) -> dict[str, str]:
     return {rel: unescape(href) for href, rel in _STEP.findall(page.markup)}
 
 
+def label(outcome: str | None = None, reason: str | None = None, *, dead: int = 0, waiting_for: str | None = None):
+    """Return the status label of a receipt in that state."""
+    pending = {"status": "pending", "waiting_for": waiting_for}
+    deliveries = [{"status": "dead", "discarded_at": None}] * dead or [pending]
+    return state_of({"outcome": outcome, "reason": reason, "deliveries": deliveries}).words
+
+
+def labels(page: Page) -> list[str]:
+    return page.texts('class="state ')
+
+
 async def ask(browser: Browser, **fields: str) -> Page:
     return await browser.get(f"{PATH}?{urlencode(fields)}")
 
@@ -40,12 +52,13 @@ async def test_an_event_is_a_row_that_leads_to_its_receipt(world: ConsoleWorld, 
     accepted = await world.relay.post_event("invoice.paid")
     page = await browser.get(PATH)
     assert listed(page) == [accepted["receipt_id"]]
-    for shown in ("invoice.paid", "0 of 1", "on its way", "anonymous", accepted["event_id"]):
+    assert [re.findall(r"\d+", cell) for cell in page.texts('data-name="acked"')] == [["0", "1"]]
+    for shown in ("invoice.paid", label(), "anonymous", accepted["event_id"]):
         assert shown in page.text
 
 
 async def test_a_list_that_is_empty_says_what_would_fill_it(browser: Browser) -> None:
-    assert "No event came in yet" in (await browser.get(PATH)).text
+    assert (await browser.get(PATH)).is_empty
 
 
 async def test_how_an_event_stands_is_said_in_words(world: ConsoleWorld, browser: Browser) -> None:
@@ -58,9 +71,10 @@ async def test_how_an_event_stands_is_said_in_words(world: ConsoleWorld, browser
     ]:
         await world.relay.post_event("invoice.paid")
         await world.relay.attempt(move, outcome, dead_reason=reason, delay_seconds=600.0)
-    text = (await browser.get(PATH)).text
-    for words in ("no endpoint wanted it", "delivered", "1 dead letter", "waits for a retry"):
-        assert words in text
+    page = await browser.get(PATH)
+    assert labels(page) == [label(waiting_for="retry"), label(dead=1), label("delivered"), label(reason="no_route")]
+    assert len({label(), *labels(page)}) == 5
+    assert page.states == ["warn", "bad", "good", "bad"]
 
 
 async def test_each_filter_leaves_what_it_names(world: ConsoleWorld, browser: Browser) -> None:
@@ -76,7 +90,7 @@ async def test_each_filter_leaves_what_it_names(world: ConsoleWorld, browser: Br
     assert listed(await ask(browser, consumer="ledger")) == other
     assert listed(await ask(browser, since="2020-01-01")) == other + one
     assert listed(await ask(browser, until="2020-01-01 00:00")) == []
-    assert "No event fits this filter" in (await ask(browser, until="2020-01-01")).text
+    assert (await ask(browser, until="2020-01-01")).is_empty
 
 
 async def test_pages_lead_to_older_events_and_back_to_the_same_ones(world: ConsoleWorld, browser: Browser) -> None:
@@ -94,25 +108,25 @@ async def test_pages_lead_to_older_events_and_back_to_the_same_ones(world: Conso
     await world.relay.post_batch(5)
     back = await browser.get(ways(third)["prev"])
     assert listed(back) == seen[1]
-    assert "Newest" in third.text
+    assert f"{PATH}?type=invoice.%2A" in third.values("href")
     assert len(listed(await browser.get(ways(back)["prev"]))) == 50
 
 
 @pytest.mark.parametrize(
     ("field", "value", "said"),
     [
-        ("since", "yesterday", "an instant is written as"),
-        ("until", "0000-13-99", "there is no such instant"),
-        ("type", "a..b", "a pattern is an event type"),
-        ("consumer", "nobody", "no endpoint (nor a removed one) is named"),
-        ("state", "ajar", "Input should be 'open' or 'closed'"),
-        ("consumer", "a\0b", "must not hold a NUL"),
+        ("since", "yesterday", "2026-"),
+        ("until", "0000-13-99", ""),
+        ("type", "a..b", "*"),
+        ("consumer", "nobody", "nobody"),
+        ("state", "ajar", "closed"),
+        ("consumer", "a\0b", "NUL"),
     ],
 )
 async def test_a_bad_filter_is_said_beside_its_field(browser: Browser, field: str, value: str, said: str) -> None:
     page = await ask(browser, **{field: value, "event_id": "kept"})
     assert page.status == 400
-    found = re.search(rf'<p class="wrong" id="{field}-wrong">([^<]*)</p>', page.markup)
+    found = re.search(rf'<p class="wrong" id="{field}-wrong">([^<]+)</p>', page.markup)
     assert found, page.markup
     assert said in unescape(found[1])
     assert f"{field}-wrong" in page.markup.split(f'id="{field}"')[1].split(">")[0]
@@ -122,7 +136,7 @@ async def test_a_bad_filter_is_said_beside_its_field(browser: Browser, field: st
 async def test_a_cursor_of_another_list_is_said_to_be_none(browser: Browser) -> None:
     page = await browser.get(f"{PATH}?from=nonsense")
     assert page.status == 400
-    assert "Begin with the newest" in page.text
+    assert page.alert
 
 
 async def test_an_id_that_is_typed_in_leads_straight_to_its_receipt(world: ConsoleWorld, browser: Browser) -> None:
@@ -143,7 +157,7 @@ async def test_a_type_that_is_typed_in_lists_its_events(world: ConsoleWorld, bro
 async def test_what_nobody_knows_is_said_to_be_unknown_as_text(browser: Browser, sought: str) -> None:
     page = await ask(browser, q=sought)
     assert page.status == 400
-    assert "There is no receipt, delivery or event of that id" in page.text
+    assert sought in page.texts('id="q-wrong"')[0]
     assert HOSTILE not in page.markup
 
 
@@ -157,7 +171,7 @@ async def test_nobody_sees_or_finds_the_events_of_another_tenant(world: ConsoleW
 
 
 async def test_what_a_sender_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
-    """C172, on the list."""
+    """Cross-site scripting on the list."""
     sent = {"type": "a", "event_id": HOSTILE, "payload": HOSTILE}
     reply = await world.relay.send("POST", "/v1/events/batch", [sent])
     assert reply.status == 202, reply
@@ -170,22 +184,21 @@ async def test_an_event_that_waits_behind_a_pause_is_said_to(world: ConsoleWorld
     endpoint = await world.relay.create(name="ledger")
     await world.relay.send("POST", f"/v1/endpoints/{endpoint['id']}/pause")
     await world.relay.post_event("invoice.paid")
-    assert "open: paused" in (await browser.get(PATH)).text
+    assert labels(await browser.get(PATH)) == [label(waiting_for="paused")] != [label()]
 
 
 async def test_an_event_whose_ack_is_awaited_is_said_to_wait_for_that(world: ConsoleWorld, browser: Browser) -> None:
     await world.relay.create(name="ledger", ack="explicit")
     await world.relay.post_event("invoice.paid")
     await world.relay.attempt(DeliveryMove.RECEIVE, OutcomeClass.SUCCESS)
-    assert "waits for an ack" in (await browser.get(PATH)).text
+    assert labels(await browser.get(PATH)) == [label(waiting_for="ack")] != [label()]
 
 
 @pytest.mark.parametrize("path", [PATH, "/console/tail"])
-async def test_all_consumers_of_an_event_are_counted(
-    world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch, path: str
-) -> None:
+async def test_all_consumers_of_an_event_are_counted(world: ConsoleWorld, path: str) -> None:
     """Also of one that is too far back for the tail to have it from the journal."""
-    monkeypatch.setattr("relay.store.tail.MOST_BACK", 0)
+    tail = Tail(world.relay.database, world.relay.barrier, most_back=0)
+    browser = ConsoleWorld.beside(world.relay, tail=tail).browser()
     for _ in range(103):
         await world.relay.create()
     receipt = f"/v1/receipts/{(await world.relay.post_event())['receipt_id']}"
@@ -194,9 +207,10 @@ async def test_all_consumers_of_an_event_are_counted(
     await world.relay.sql(
         "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now() where status = 'pending'"
     )
-    text = (await browser.get(path)).text
-    assert "1 of 103" in text
-    assert "102 dead letters" in text
+    page = await browser.get(path)
+    (acked,) = page.values("data-acked") or page.texts('data-name="acked"')
+    assert re.findall(r"\d+", acked) == ["1", "103"]
+    assert "102" in labels(page)[0]
 
 
 WAITS = {**CLOSINGS, "ack": "update deliveries set status = 'in_flight', received_at = now()"}

@@ -9,11 +9,11 @@ from typing import Any
 import pytest
 from starlette.responses import StreamingResponse
 
-from relay.console import feeds as feeds_module
 from relay.console.calls import ApiRefused
-from relay.console.feeds import Event, Feeds
+from relay.console.feeds import AWAY, Event, FeedLimits, Feeds
 from relay.store.faults import StoreUnavailable
 from relay.web.problems import Refused
+from tests.api.world import DEADLINE
 from tests.support.world import real_ambient
 
 
@@ -30,7 +30,7 @@ class Watched:
 
     async def is_empty(self) -> None:
         """Return once everything was seen."""
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(DEADLINE):
             await self._next.join()
 
     async def __call__(self) -> Any:
@@ -54,10 +54,13 @@ def draining() -> Switch:
     return Switch()
 
 
+def feeds_with(is_draining: Callable[[], bool] = lambda: False, **limits: float) -> Feeds:
+    return Feeds(real_ambient(), is_draining, FeedLimits(pause_seconds=0.02, **limits))
+
+
 @pytest.fixture
-def feeds(draining: Switch, monkeypatch: pytest.MonkeyPatch) -> Feeds:
-    monkeypatch.setattr(feeds_module, "PAUSE_SECONDS", 0.02)
-    return Feeds(real_ambient(), draining)
+def feeds(draining: Switch) -> Feeds:
+    return feeds_with(draining)
 
 
 async def holds() -> bool:
@@ -85,7 +88,7 @@ async def body(response: StreamingResponse) -> AsyncIterator[str]:
 
 async def heard(lines: AsyncIterator[str]) -> str:
     """The next thing that a stream says, beyond its greeting and signs of life."""
-    async with asyncio.timeout(10):
+    async with asyncio.timeout(DEADLINE):
         async for each in lines:
             if each.startswith("event:"):
                 return each
@@ -93,7 +96,7 @@ async def heard(lines: AsyncIterator[str]) -> str:
 
 
 async def ends(lines: AsyncIterator[str]) -> None:
-    async with asyncio.timeout(10):
+    async with asyncio.timeout(DEADLINE):
         async for _ in lines:
             pass
 
@@ -126,7 +129,7 @@ async def test_what_is_the_same_as_before_is_not_told(feeds: Feeds) -> None:
     watched = Watched()
     watched.shows("a", "a", None, "b")
     lines = body(stream(feeds, watched))
-    assert ["a" in await heard(lines), "b" in await heard(lines)] == [True, True]
+    assert ["data: a" in await heard(lines), "data: b" in await heard(lines)] == [True, True]
 
 
 async def test_what_nobody_watches_is_not_looked_at(feeds: Feeds) -> None:
@@ -146,8 +149,8 @@ async def test_what_nobody_watches_is_not_looked_at(feeds: Feeds) -> None:
     assert watched.looks == looks
 
 
-async def test_a_stream_ends_with_its_session(feeds: Feeds, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(feeds_module, "ASSURED_EVERY_SECONDS", 0.0)
+async def test_a_stream_ends_with_its_session() -> None:
+    feeds = feeds_with(session_check_seconds=0.0)
 
     async def is_over() -> bool:
         return False
@@ -157,9 +160,9 @@ async def test_a_stream_ends_with_its_session(feeds: Feeds, monkeypatch: pytest.
     await ends(lines)
 
 
-async def test_a_stream_whose_session_holds_says_that_it_lives(feeds: Feeds, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(feeds_module, "ASSURED_EVERY_SECONDS", 0.0)
-    async with asyncio.timeout(10):
+async def test_a_stream_whose_session_holds_says_that_it_lives() -> None:
+    feeds = feeds_with(session_check_seconds=0.0)
+    async with asyncio.timeout(DEADLINE):
         async for each in body(stream(feeds, Watched())):
             if each == ":\n\n":
                 break
@@ -177,7 +180,7 @@ async def test_a_database_that_is_away_ends_no_stream(feeds: Feeds) -> None:
     watched = Watched()
     watched.shows(StoreUnavailable("away"), StoreUnavailable("away"), "a")
     lines = body(stream(feeds, watched))
-    assert "no answer from the database" in await heard(lines)
+    assert await heard(lines) == AWAY.written()
     assert await heard(lines) == "event: state\ndata: live\n\n"
     assert "data: a" in await heard(lines)
 
@@ -187,7 +190,7 @@ async def test_an_api_whose_database_is_away_ends_no_stream_either(feeds: Feeds)
     away = {"code": "database_unavailable", "title": "Database unavailable", "detail": "away"}
     watched.shows(ApiRefused(503, away), "a")
     lines = body(stream(feeds, watched))
-    assert "no answer from the database" in await heard(lines)
+    assert await heard(lines) == AWAY.written()
     assert [await heard(lines), "data: a" in await heard(lines)] == ["event: state\ndata: live\n\n", True]
 
 
@@ -208,8 +211,8 @@ async def test_after_a_bug_the_next_stream_looks_anew(feeds: Feeds) -> None:
     assert "data: a" in await heard(body(stream(feeds, watched)))
 
 
-async def test_whoever_cannot_keep_up_is_let_go(feeds: Feeds, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(feeds_module, "_BEHIND", 2)
+async def test_whoever_cannot_keep_up_is_let_go() -> None:
+    feeds = feeds_with(max_backlog=2)
     watched = Watched()
     lines = body(stream(feeds, watched))
     watched.shows(*range(50))
@@ -218,24 +221,26 @@ async def test_whoever_cannot_keep_up_is_let_go(feeds: Feeds, monkeypatch: pytes
     await ends(lines)
 
 
-async def test_more_streams_than_a_process_serves_are_refused(feeds: Feeds, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(feeds_module, "MOST_STREAMS", 1)
+async def test_more_streams_than_a_process_serves_are_refused() -> None:
+    feeds = feeds_with(max_streams=1)
     watched = Watched()
     watched.shows("a")
     await heard(body(stream(feeds, watched)))
-    with pytest.raises(Refused, match="too many pages"):
+    with pytest.raises(Refused) as refused:
         stream(feeds, watched)
+    assert refused.value.problem.code == "overloaded"
 
 
-async def test_one_tenant_cannot_take_the_streams_of_all(feeds: Feeds, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(feeds_module, "MOST_OF_A_TENANT", 1)
+async def test_one_tenant_cannot_take_the_streams_of_all() -> None:
+    feeds = feeds_with(max_streams_per_tenant=1)
     one, other = Watched(), Watched()
     one.shows("a")
     other.shows("b")
     lines = body(stream(feeds, one))
     await heard(lines)
-    with pytest.raises(Refused, match="too many pages"):
+    with pytest.raises(Refused) as refused:
         stream(feeds, one, key="another")
+    assert refused.value.problem.code == "overloaded"
     assert "data: b" in await heard(body(stream(feeds, other, tenant="acct_other")))
 
 
@@ -244,7 +249,7 @@ async def test_who_joins_while_the_database_is_away_is_told_so(feeds: Feeds) -> 
     watched.shows(StoreUnavailable("away"))
     first = body(stream(feeds, watched))
     await heard(first)
-    assert "no answer from the database" in await heard(body(stream(feeds, watched)))
+    assert await heard(body(stream(feeds, watched))) == AWAY.written()
 
 
 async def test_a_stream_of_what_is_gone_is_over(feeds: Feeds) -> None:

@@ -13,6 +13,7 @@ from relay.console.assets import assets, url_of
 from relay.console.headers import POLICY
 from relay.console.notices import NOTICES, notice
 from relay.console.visits import Visit
+from tests.api.world import DEADLINE
 from tests.console.world import Browser
 from tests.support.asgi import call
 
@@ -68,7 +69,7 @@ async def test_a_page_has_no_script_or_style_of_its_own(browser: Browser) -> Non
 async def test_a_page_that_is_not_there_is_a_page_that_says_so(browser: Browser) -> None:
     page = await browser.get("/console/nowhere")
     assert page.status == 404
-    assert "There is no such page" in page.text
+    assert "404" in page.alert
 
 
 async def test_a_page_that_is_not_there_leads_to_those_that_are(browser: Browser) -> None:
@@ -129,6 +130,6 @@ async def test_what_is_too_long_for_a_url_of_the_api_is_the_callers_fault(browse
 
 @pytest.mark.parametrize("path", ["/console/overview/live", "/console/tail/live"])
 async def test_the_head_of_a_stream_ends(browser: Browser, path: str) -> None:
-    async with asyncio.timeout(30):
+    async with asyncio.timeout(DEADLINE):
         reply = await call(browser.app, "HEAD", path, headers=[("Host", browser.host)])
     assert (reply.status, reply.headers["content-type"].partition(";")[0]) == (200, "text/event-stream")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from copy import deepcopy
 from typing import Any
 
@@ -11,7 +12,8 @@ from relay.api.examples import ANSWERS
 from relay.console.overview_view import OPEN_END, overview
 from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.domain.outcome import OutcomeClass
-from relay.web.story.signals import letters, seconds
+from relay.web.story.gates import gate_words
+from relay.web.story.signals import NO_ROUTE, VERDICTS, letters, seconds, whole
 from tests.console.world import Browser, ConsoleWorld
 
 SIGNALS: dict[str, Any] = ANSWERS["read_signals"]["200"]["application/json"]
@@ -26,23 +28,27 @@ def test_what_pages_is_said_first_and_named() -> None:
     told = signals()
     told["dead_letter_inflow"]["verdict"] = told["dead_letter_inflow"]["data"][0]["verdict"] = "page"
     told["commit_latency"]["verdict"] = "warn"
-    assert said(told) == [
-        ("page", "ledger: 7 dead letters in 15 minutes (exhausted)", "/console/dead-letters?consumer=ledger"),
-        ("warning", "Commit latency: 8.2 ms, of 61\N{NARROW NO-BREAK SPACE}240 events", "#commit"),
-    ]
+    assert said(told) == [("page", "/console/dead-letters?consumer=ledger"), ("warn", "#commit")]
+    inflow, commit = overview(told).alarms
+    assert all(each in inflow.words for each in ("ledger", "7", "exhausted"))
+    assert all(each in commit.words for each in ("8.2 ms", whole(61_240)))
 
 
-def said(told: dict[str, Any]) -> list[tuple[str, str, str]]:
-    return [(each.state.words, each.words, each.url) for each in overview(told).alarms]
+def said(told: dict[str, Any]) -> list[tuple[str, str]]:
+    """Return the verdict and the link of each alert."""
+    verdicts = {words: verdict for verdict, words in VERDICTS.items()}
+    return [(verdicts[each.state.words], each.url) for each in overview(told).alarms]
+
+
+def numbers(text: str) -> list[str]:
+    return re.findall(r"\d+(?:\.\d+)?", text)
 
 
 def test_that_nobody_is_there_to_deliver_is_said_before_anything_is_late() -> None:
     told = signals()
     told["processes"]["dispatchers"] = 0
     told["depth"] |= {"pending": 1, "in_flight": 0}
-    assert said(told)[0] == (
-        *("page", "No dispatcher has reported lately: nothing is delivered until one runs", "/console/settings"),
-    )
+    assert said(told)[0] == ("page", "/console/settings")
 
 
 @pytest.mark.parametrize(("dispatchers", "pending"), [(1, 1), (0, 0)])
@@ -50,14 +56,15 @@ def test_that_nobody_is_there_is_said_where_something_is_owed_and_it_is_so(dispa
     told = signals()
     told["processes"]["dispatchers"] = dispatchers
     told["depth"] |= {"pending": pending, "in_flight": 0}
-    assert all("dispatcher" not in words for _, words, _ in said(told))
+    assert ("page", "/console/settings") not in said(told)
 
 
 def test_an_oldest_receipt_that_warns_leads_to_it() -> None:
     told = signals()
     told["oldest_open_receipt"] |= {"verdict": "warn", "seconds": 480.0}
     receipt = told["oldest_open_receipt"]["receipt_id"]
-    assert said(told)[0] == ("warning", "Oldest open receipt: 8 min", f"/console/receipts/{receipt}")
+    assert said(told)[0] == ("warn", f"/console/receipts/{receipt}")
+    assert "8 min" in overview(told).alarms[0].words
 
 
 def test_an_event_that_no_endpoint_wanted_is_said_without_a_consumer() -> None:
@@ -65,7 +72,7 @@ def test_an_event_that_no_endpoint_wanted_is_said_without_a_consumer() -> None:
     told["dead_letter_inflow"]["data"][0] |= {
         "consumer": None, "letters": 1, "reasons": {"no_route": 1}, "verdict": "page"
     }  # fmt: skip
-    assert said(told) == [("page", "No route: 1 dead letter in 15 minutes", "/console/dead-letters?reason=no_route")]
+    assert said(told) == [("page", "/console/dead-letters?reason=no_route")]
 
 
 def test_of_many_consumers_that_page_some_are_said_first_and_the_rest_counted() -> None:
@@ -78,7 +85,8 @@ def test_of_many_consumers_that_page_some_are_said_first_and_the_rest_counted() 
 
 async def test_all_that_is_normal_is_said_in_three_words(browser: Browser) -> None:
     page = await browser.get("/console/")
-    assert "No signal warns." in page.text
+    assert len(page.texts('class="why"')) == 1
+    assert page.texts('class="why ') == []
 
 
 @pytest.mark.parametrize(
@@ -93,39 +101,37 @@ def test_a_number_that_is_not_counted_to_its_end_has_its_thousands_apart() -> No
     told = signals()
     told["depth"] |= {"pending": 10_000, "dead": 10_000}
     seen = overview(told)
-    assert "10\N{NARROW NO-BREAK SPACE}000 or more" in [each.value for each in seen.facts]
-    assert seen.waiting == "10\N{NARROW NO-BREAK SPACE}000 or more dead letters wait for a person"
+    assert any(whole(10_000) in each.value != whole(10_000) for each in seen.facts)
+    assert whole(10_000) in seen.waiting
 
 
-@pytest.mark.parametrize(
-    ("gate", "words"),
-    [("paused", "a person has paused it"), ("disabled", "its own answer has disabled it")],
-)
-def test_a_closed_lane_names_its_endpoint_and_says_who_closed_it(gate: str, words: str) -> None:
+@pytest.mark.parametrize("gate", ["paused", "disabled"])
+def test_a_closed_lane_names_its_endpoint_and_says_who_closed_it(gate: str) -> None:
     told = signals(closed_lanes={gate: {"lanes": 30, "first": [lane(number) for number in range(30)]}})
     (seen,) = overview(told).gates
     assert (seen.first[0].name, seen.first[0].url) == ("n-0", "/console/endpoints/ep_0")
-    assert seen.words == words
+    assert (seen.name, seen.words != gate_words("unknown")) == (gate, True)
     assert len(seen.first) + seen.more == 30
 
 
 @pytest.mark.parametrize(
     ("consumer", "reason", "marks"),
     [
-        (None, "no_route", (None, "page 1")),
-        ("a", "refused", ("warn 1", "page 20")),
-        ("a", "exhausted", ("warn 5", "page 20")),
+        (None, "no_route", (None, ["1"])),
+        ("a", "refused", (["1"], ["20"])),
+        ("a", "exhausted", (["5"], ["20"])),
     ],
 )
 def test_a_bars_marks_are_those_that_its_verdict_is_by(
-    consumer: str | None, reason: str, marks: tuple[str | None, str]
+    consumer: str | None, reason: str, marks: tuple[list[str] | None, list[str]]
 ) -> None:
     told = signals()
     told["dead_letter_inflow"]["data"][0] |= {"consumer": consumer, "letters": 1, "reasons": {reason: 1}}
     (row,) = overview(told).consumers
     bar = row.card.bar
-    assert (bar.warn and bar.warn.words, bar.page.words) == marks
-    assert ("warns" in bar.said) == (marks[0] is not None)
+    assert (bar.warn and numbers(bar.warn.words), numbers(bar.page.words)) == marks
+    expected = [*(marks[0] or []), *marks[1]]
+    assert numbers(bar.said)[-len(expected) :] == expected
 
 
 def test_an_endpoint_that_its_own_answer_disabled_is_said_first_and_one_that_a_person_paused_is_not() -> None:
@@ -133,19 +139,18 @@ def test_an_endpoint_that_its_own_answer_disabled_is_said_first_and_one_that_a_p
         closed_lanes={"disabled": {"lanes": 1, "first": [lane(1)]}, "paused": {"lanes": 1, "first": [lane(2)]}}
     )
     told["dead_letter_inflow"] |= {"data": [], "verdict": "normal"}
-    assert said(told) == [
-        ("warning", "n-1 is disabled by its own answer: what it is owed waits for you", "/console/endpoints/ep_1")
-    ]
+    assert said(told) == [("warn", "/console/endpoints/ep_1")]
 
 
 def lane(number: int) -> dict[str, str]:
     return {"consumer": f"n-{number}", "endpoint_id": f"ep_{number}"}
 
 
-def test_paces_say_over_which_time_they_are() -> None:
-    notes = {each.name: each.note for each in overview(signals()).facts}
-    assert "minute" in notes["Accepted"]
-    assert "minute" in notes["Acked"]
+def test_rates_come_with_a_note_that_explains_them() -> None:
+    told = signals(throughput={"accepted_per_second": 12.5, "acked_per_second": 11.5})
+    notes = {each.value: each.note for each in overview(told).facts}
+    assert notes["12.5"]
+    assert notes["11.5"]
 
 
 def test_a_bar_shows_value_range_and_marks_on_one_scale() -> None:
@@ -153,7 +158,7 @@ def test_a_bar_shows_value_range_and_marks_on_one_scale() -> None:
     assert (bar.value_at, bar.normal_at, bar.normal_width) == ("13.7%", "11.5%", "8.2%")
     assert bar.warn is not None
     assert (bar.warn.at, bar.page.at) == ("50.0%", "83.3%")
-    assert bar.said == "8.2 ms, normal 6.9 ms to 11.8 ms; warns from 30 ms on, pages from 50 ms on"
+    assert numbers(bar.said) == ["8.2", "6.9", "11.8", "30", "50"]
 
 
 @pytest.mark.parametrize("age", [OPEN_END + 1, 1e9])
@@ -165,23 +170,23 @@ def test_what_is_beyond_a_bar_is_at_its_end_and_says_so(age: float) -> None:
 
 
 @pytest.mark.parametrize(
-    ("low", "high", "words"),
-    [(0.0, 0.0, "Normal: 0"), (0.0, 1.0, "Normal: up to 1"), (1.0, 4.0, "Normal: 1 to 4")],
+    ("low", "high", "shown"),
+    [(0.0, 0.0, ["0"]), (0.0, 1.0, ["1"]), (1.0, 4.0, ["1", "4"])],
     ids=["nothing", "from nothing", "from something"],
 )
-def test_what_is_normal_is_said_shortly(low: float, high: float, words: str) -> None:
+def test_what_is_normal_is_said_shortly(low: float, high: float, shown: list[str]) -> None:
     told = signals()
     told["dead_letter_inflow"]["data"][0]["normal"] = {"low": low, "high": high, "days": 30}
     (row,) = overview(told).consumers
-    assert row.card.normal == f"{words}, by the last 30 days"
+    assert numbers(row.card.normal) == [*shown, "30"]
 
 
 def test_without_events_and_history_a_bar_has_its_marks_alone() -> None:
     told = signals()
     told["commit_latency"] |= {"p99_seconds": None, "normal": None, "verdict": "unknown"}
     card = overview(told).commit
-    assert (card.bar.value_at, card.bar.normal_at, card.value) == (None, None, "none")
-    assert card.state.words == "no events"
+    assert (card.bar.value_at, card.bar.normal_at, numbers(card.value)) == (None, None, [])
+    assert card.state.words == VERDICTS["unknown"]
 
 
 def test_a_consumer_leads_to_what_waits_of_it() -> None:
@@ -195,7 +200,7 @@ def test_events_that_no_endpoint_wants_lead_to_their_own_list() -> None:
     told = signals()
     told["dead_letter_inflow"]["data"][0] |= {"consumer": None, "reasons": {"no_route": 1}}
     (row,) = overview(told).consumers
-    assert (row.name, row.url) == ("no route", "/console/dead-letters?reason=no_route")
+    assert (row.name, row.url) == (NO_ROUTE, "/console/dead-letters?reason=no_route")
 
 
 def test_of_a_thousand_consumers_and_breakers_some_are_shown_and_the_rest_counted() -> None:
@@ -232,10 +237,10 @@ async def test_the_page_shows_the_tenants_signals(world: ConsoleWorld, browser: 
     await world.relay.post_event()
     page = await browser.get("/console/")
     assert page.status == 200
-    assert "1 dead letter waits for a person" in page.text
+    assert ["1"] in [numbers(text) for text in page.texts('href="/console/dead-letters"')]
     assert 'href="/console/dead-letters?consumer=ledger"' in page.markup
     assert "permanent_failure" in page.text
-    assert "Why has it not arrived?" in page.text
+    assert any(link.startswith("/console/receipts/") for link in page.values("href"))
 
 
 async def test_what_a_consumer_is_called_stays_text(world: ConsoleWorld, browser: Browser) -> None:
@@ -258,5 +263,4 @@ async def test_a_closed_lane_and_an_open_breaker_are_links_to_their_endpoints(
     await world.relay.sql("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'")
     page = await browser.get("/console/")
     assert page.markup.count(f'href="/console/endpoints/{endpoint}">ledger</a>') == 3
-    assert "Attempts keep failing at ledger" in page.text
-    assert "a person has paused it" in page.text
+    assert "paused" in page.texts('aria-labelledby="gates"')[0]

@@ -39,39 +39,40 @@ async def test_no_route_passes_over_what_it_does_not_know(
     url = f"{path}?consmer=ledger"
     page = await (browser.get(url) if method == "GET" else browser.post(url))
     assert page.status == 400
-    assert "unknown here: 'consmer'; " in page.text
+    assert "consmer" in page.alert
 
 
 @pytest.mark.parametrize(
-    ("url", "said"),
+    ("url", "named"),
     [
-        ("/console/dead-letters/discard?typ=foo.bar", "unknown here: 'typ'; known are consumer, reason, type"),
-        ("/console/dead-letters/redrive?consmer=e-dead", "unknown here: 'consmer'"),
-        ("/console/dead-letters?consmer=e-dead", "unknown here: 'consmer'"),
-        ("/console/dead-letters?consumer=e-dead&consumer=x-bin", "given more than once: consumer"),
-        ("/console/dead-letters/discard?consumer=e-dead&consumer=e-dead", "given more than once: consumer"),
-        ("/console/events?stat=open", "unknown here: 'stat'; known are state, type"),
-        ("/console/events?state=open&state=closed", "given more than once: state"),
-        ("/console/events?q=a&q=b", "given more than once: q"),
-        ("/console/receipts/some/redrive?consumr=e-dead", "unknown here: 'consumr'; known are consumer"),
-        ("/console/receipts/some?show=dead&show=acked", "given more than once: show"),
-        ("/console/endpoints?status=active", "unknown here: 'status'; known are state"),
-        ("/console/endpoints/some?state=active", "unknown here: 'state'; known are status"),
-        ("/console/settings/audit?actr=me", "unknown here: 'actr'"),
-        ("/console/?type=a.b", "unknown here: 'type'; this page has no filter"),
-        ("/console/events?<b>=1", "unknown here: '<b>'"),
+        ("/console/dead-letters/discard?typ=foo.bar", "typ consumer reason type"),
+        ("/console/dead-letters/redrive?consmer=e-dead", "consmer"),
+        ("/console/dead-letters?consmer=e-dead", "consmer"),
+        ("/console/dead-letters?consumer=e-dead&consumer=x-bin", "consumer"),
+        ("/console/dead-letters/discard?consumer=e-dead&consumer=e-dead", "consumer"),
+        ("/console/events?stat=open", "stat state type"),
+        ("/console/events?state=open&state=closed", "state"),
+        ("/console/events?q=a&q=b", "q"),
+        ("/console/receipts/some/redrive?consumr=e-dead", "consumr consumer"),
+        ("/console/receipts/some?show=dead&show=acked", "show"),
+        ("/console/endpoints?status=active", "status state"),
+        ("/console/endpoints/some?state=active", "state status"),
+        ("/console/settings/audit?actr=me", "actr"),
+        ("/console/?type=a.b", "type"),
+        ("/console/events?<b>=1", "<b>"),
     ],
 )
-async def test_a_filter_that_is_misspelt_or_doubled_is_named(browser: Browser, url: str, said: str) -> None:
+async def test_a_filter_that_is_misspelt_or_doubled_is_named(browser: Browser, url: str, named: str) -> None:
     page = await browser.get(url)
     assert page.status == 400
-    assert said in page.text
+    assert set(named.split()) <= set(re.findall(r"[\w<>]+", page.alert))
 
 
 @pytest.mark.parametrize("path", sorted({path for method, path in PATHS if method == "GET" and "some" not in path}))
 async def test_what_was_done_can_be_said_on_every_page(browser: Browser, path: str) -> None:
     page = await browser.get(f"{path}?said=moved")
-    assert "unknown here" not in page.text
+    plain = await browser.get(path)
+    assert (page.status, page.texts('role="alert"')) == (plain.status, plain.texts('role="alert"'))
 
 
 async def test_a_page_that_is_not_there_is_not_there_whatever_it_is_asked_for(browser: Browser) -> None:

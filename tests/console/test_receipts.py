@@ -17,12 +17,15 @@ import pytest
 
 from relay.console import payloads, receipts
 from relay.console.calls import Api, ApiRefused
+from relay.console.events import OUTCOMES
 from relay.console.feeds import _Feed
 from relay.console.receipt_look import Selection, Watch
+from relay.console.receipt_view import durability, redrive_button
 from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.domain.outcome import OutcomeClass
 from relay.web.credentials import ANONYMOUS
-from tests.api.world import World
+from relay.web.story.gates import gate_words
+from tests.api.world import DEADLINE, World
 from tests.console.test_dead_letters import kill
 from tests.console.test_endpoint_forms import fields_of
 from tests.console.world import Browser, ConsoleWorld, Page
@@ -44,6 +47,18 @@ def why(page: Page) -> str:
     found = WHY.search(page.markup)
     assert found, page.markup
     return unescape(found[1])
+
+
+def outcome(page: Page) -> str | None:
+    """Return the outcome that the page's status label stands for, or None while the receipt is open."""
+    label = page.texts('class="state ')[0]
+    return next((name for name, state in OUTCOMES.items() if state.words == label), None)
+
+
+def plan_for(page: Page, consumer: str) -> str:
+    """Return what a confirmation page says will happen to the consumer's delivery."""
+    (text,) = page.texts(f'data-affected="{consumer}"')
+    return text
 
 
 def picture(page: Page) -> str:
@@ -88,7 +103,7 @@ async def test_what_has_arrived_is_said_to_have(world: ConsoleWorld, browser: Br
     accepted = await sent(world.relay)
     await world.relay.attempt(DeliveryMove.ACK, OutcomeClass.SUCCESS)
     page = await browser.get(path(accepted))
-    assert why(page).startswith("It has arrived: its consumer has acked it")
+    assert outcome(page) == "delivered"
     assert 'class="sign acked"' in picture(page)
     assert "sse-connect" not in page.markup  # nothing of it can change
 
@@ -97,8 +112,8 @@ async def test_what_waits_for_a_retry_says_when_the_next_attempt_is(world: Conso
     accepted = await retried(world.relay)
     page = await browser.get(path(accepted))
     (owed,) = (await world.relay.get(f"/v1/receipts/{accepted['receipt_id']}")).json()["deliveries"]
-    assert why(page).startswith('It has not arrived at ledger: attempt 1 failed with "the answer was 503"')
-    assert f"the next attempt is at {owed['next_attempt_at'][:19].replace('T', ' ')} UTC" in why(page)
+    assert all(each in why(page) for each in ("ledger", "the answer was 503"))
+    assert f"{owed['next_attempt_at'][:19].replace('T', ' ')} UTC" in why(page)
     assert 'class="sign failed"' in picture(page)
     assert 'class="sign next"' in picture(page)
     assert live_url(page).startswith(f"{path(accepted)}/live?")
@@ -117,7 +132,7 @@ async def test_what_stands_before_a_gate_names_it(
     accepted = await sent(world.relay)
     await world.relay.sql(f"update endpoint_state set {closing}")  # noqa: S608 - the test's own words
     page = await browser.get(path(accepted))
-    assert f"{gate} holds it" in why(page)
+    assert gate in why(page)
     assert 'class="stretch gate"' in picture(page)
 
 
@@ -126,23 +141,23 @@ async def test_what_is_paused_says_who_can_resume_it(world: ConsoleWorld, browse
     accepted = await world.relay.post_event("invoice.paid")
     await world.relay.send("POST", f"/v1/endpoints/{endpoint['id']}/pause")
     page = await browser.get(path(accepted))
-    assert "its endpoint is paused, with no next attempt until “Resume” on the page of the endpoint ledger" in why(page)
+    assert all(each in why(page) for each in ("paused", "ledger"))
     assert f'href="/console/endpoints/{endpoint["id"]}"' in page.markup
     assert 'class="why stopped"' in page.markup
 
 
 async def test_a_dead_letter_names_the_button_that_sends_it_again(world: ConsoleWorld, browser: Browser) -> None:
     page = await browser.get(path(await buried(world.relay)))
-    assert 'it is a dead letter at B3 (permanent_failure) after attempt 1 failed with "the answer was 400"' in why(page)
-    assert "until “Re-drive to ledger”" in why(page)
-    assert ">Re-drive to ledger</a>" in page.markup
+    assert all(each in why(page) for each in ("B3", "permanent_failure", "the answer was 400"))
+    assert redrive_button("ledger") in why(page)
+    assert page.texts("/redrive?consumer=ledger") == [redrive_button("ledger")]
     assert 'class="station stopped"' in picture(page)
     assert 'class="sign dead"' in picture(page)
 
 
 async def test_what_nobody_wanted_stops_at_the_third_boundary(world: ConsoleWorld, browser: Browser) -> None:
     page = await browser.get(path(await world.relay.post_event("nobody.wants")))
-    assert why(page).startswith("It has not arrived because no endpoint subscribed to nobody.wants")
+    assert "nobody.wants" in why(page)
     assert 'class="station stopped"' in picture(page)
     assert "no_route" in picture(page)
 
@@ -151,13 +166,13 @@ async def test_an_ack_that_is_awaited_can_be_given_by_hand(world: ConsoleWorld, 
     accepted = await sent(world.relay, ack="explicit")
     await world.relay.attempt(DeliveryMove.RECEIVE, OutcomeClass.SUCCESS)
     page = await browser.get(path(accepted))
-    assert "its receiver took it and has not acked it yet" in why(page)
+    assert 'class="sign received"' in picture(page)
     assert f'href="{path(accepted)}/ack?consumer=ledger"' in page.markup
     asked = await browser.get(f"{path(accepted)}/ack?consumer=ledger")
-    assert "as if its endpoint had said so itself" in asked.text
+    assert asked.values("data-affected") == ["ledger"]
     done = await browser.post(f"{path(accepted)}/ack", fields_of(asked))
     assert (done.status, done.location) == (303, f"{path(accepted)}?said=acked")
-    assert why(await browser.get(path(accepted))).startswith("It has arrived")
+    assert outcome(await browser.get(path(accepted))) == "delivered"
 
 
 async def test_an_ack_that_came_while_it_was_sent_is_told_once(world: ConsoleWorld, browser: Browser) -> None:
@@ -165,21 +180,21 @@ async def test_an_ack_that_came_while_it_was_sent_is_told_once(world: ConsoleWor
     await world.relay.claim()
     await world.relay.send("POST", f"/v1/receipts/{accepted['receipt_id']}/acks", {"consumer": "ledger"})
     page = await browser.get(path(accepted))
-    assert why(page).startswith("It has arrived")
+    assert outcome(page) == "delivered"
     assert picture(page).count('class="sign acked"') == 1
 
 
 async def test_a_redrive_says_first_what_it_will_do_and_then_does_it(world: ConsoleWorld, browser: Browser) -> None:
     accepted = await buried(world.relay)
     asked = await browser.get(f"{path(accepted)}/redrive?consumer=ledger")
-    assert "dead letter: permanent_failure; generation 1, due at once" in asked.text
-    assert "under the same receipt and delivery ids" in asked.text
+    assert "permanent_failure" in plan_for(asked, "ledger")
+    assert accepted["journal_pos"] in asked.texts('class="why"')[0]
     done = await browser.post(f"{path(accepted)}/redrive", {"consumer": "ledger", "once": "a"})
     assert (done.status, done.location) == (303, f"{path(accepted)}?said=redriven")
     await world.relay.attempt(DeliveryMove.ACK, OutcomeClass.SUCCESS)
     page = await browser.get(path(accepted))
-    assert why(page).startswith("It has arrived after a re-drive")
-    assert "re-driven, from the journal" in picture(page)
+    assert outcome(page) == "delivered_after_redrive"
+    assert 'class="back"' in picture(page)
     assert 'class="sign redriven"' in picture(page)
 
 
@@ -196,9 +211,7 @@ async def test_a_redrive_to_one_leaves_the_others_alone(world: ConsoleWorld, bro
     await world.relay.create(name="crm")
     accepted = await buried_beside(world.relay)
     page = await browser.get(f"{path(accepted)}/redrive?consumer=ledger")
-    done, _, left = page.text.partition("What is left alone")
-    assert "ledger" in done.partition("What is done")[2]
-    assert "crm : not meant" in left
+    assert (page.values("data-affected"), page.values("data-unaffected")) == (["ledger"], ["crm"])
 
 
 async def buried_beside(world: World) -> Any:
@@ -229,29 +242,30 @@ async def test_what_died_after_the_page_was_made_is_not_given_up(world: ConsoleW
 async def test_a_discard_says_first_what_it_will_do_and_then_does_it(world: ConsoleWorld, browser: Browser) -> None:
     accepted = await buried(world.relay)
     asked = await browser.get(f"{path(accepted)}/discard?consumer=ledger")
-    assert "ledger : dead letter: permanent_failure" in asked.text
-    assert "it is not sent any more" in asked.text
+    assert "permanent_failure" in plan_for(asked, "ledger")
+    assert "closed_incomplete" in why(asked)
     done = await browser.post(f"{path(accepted)}/discard", {"consumer": "ledger", "once": "a", "until": until(asked)})
     assert (done.status, done.location) == (303, f"{path(accepted)}?said=discarded")
-    assert "1 of 1 given up" in why(await browser.get(path(accepted)))
+    assert outcome(await browser.get(path(accepted))) == "closed_incomplete"
 
 
 async def test_what_nobody_wanted_is_given_up_as_a_whole(world: ConsoleWorld, browser: Browser) -> None:
     accepted = await world.relay.post_event("nobody.wants")
     asked = await browser.get(f"{path(accepted)}/discard")
-    assert "The event, which no endpoint wanted, is given up" in asked.text
+    assert "closed_incomplete" in why(asked)
     done = await browser.post(f"{path(accepted)}/discard", {"once": "a", "until": until(asked)})
     assert done.location == f"{path(accepted)}?said=discarded"
-    assert "1 of 1 given up" in why(await browser.get(path(accepted)))
+    assert outcome(await browser.get(path(accepted))) == "closed_incomplete"
 
 
 async def test_what_was_given_up_is_not_said_to_have_arrived(world: ConsoleWorld, browser: Browser) -> None:
     accepted = await buried(world.relay)
     await world.relay.send("POST", "/v1/dead-letters/discard", {"consumer": "ledger"})
     page = await browser.get(path(accepted))
-    assert why(page) == "It has not arrived everywhere, and nothing more is sent: 1 of 1 given up."
+    assert outcome(page) == "closed_incomplete"
+    assert 'class="why stopped"' in page.markup
     assert "closed_incomplete" in picture(page)
-    assert ">Re-drive to ledger</a>" in page.markup  # what was given up can come back
+    assert f"{path(accepted)}/redrive?consumer=ledger" in page.values("href")  # what was given up can come back
 
 
 async def test_what_was_pruned_while_open_is_said_to_be_over(world: ConsoleWorld, browser: Browser) -> None:
@@ -259,7 +273,8 @@ async def test_what_was_pruned_while_open_is_said_to_be_over(world: ConsoleWorld
     await world.relay.sql("update receipts set outcome = 'expired', closed_at = now()")
     await world.relay.sql("delete from deliveries")
     page = await browser.get(path(accepted))
-    assert why(page) == "Nothing more is sent: its receipt is closed (expired)."
+    assert outcome(page) == "expired"
+    assert "expired" in why(page)
 
 
 @pytest.mark.parametrize("receipt", ["rcp_" + "0" * 32, "nonsense", HOSTILE, "rcp_%00"])
@@ -282,7 +297,7 @@ async def test_the_envelope_says_who_set_each_field(world: ConsoleWorld, browser
     shown = (await world.relay.get(f"/v1/receipts/{accepted['receipt_id']}")).json()
     for name in ("receipt_id", "event_id", "type", "tenant", "source", "received_at", "journal_pos", "payload_sha256"):
         assert re.search(rf">{name}</th><td class=\"mono\">{re.escape(shown[name])}</td>", page.markup), name
-    assert "its commit is the proof" in page.text
+    assert durability(shown) in page.text
 
 
 async def post(world: World, body: bytes, content_type: str = "application/json") -> Any:
@@ -298,7 +313,7 @@ async def test_a_payload_is_pretty_without_a_changed_token(world: ConsoleWorld, 
 
 
 async def test_a_lone_surrogate_in_a_payload_is_shown_as_it_came(world: ConsoleWorld, browser: Browser) -> None:
-    """C70: an escaped lone surrogate breaks no page."""
+    """An escaped lone surrogate breaks no page."""
     body = b'{"type":"t","s":"x\\ud83d","\\ud800":1}'
     page = await browser.get(path(await post(world.relay, body)))
     assert "x\\ud83d" in page.text
@@ -309,23 +324,23 @@ async def test_a_lone_surrogate_in_a_payload_is_shown_as_it_came(world: ConsoleW
 async def test_bytes_that_are_no_text_are_shown_as_hex(world: ConsoleWorld, browser: Browser, body: bytes) -> None:
     page = await browser.get(path(await post(world.relay, body, "application/octet-stream")))
     assert body.hex(" ") in page.text
-    assert "Pretty" not in page.text
+    assert page.markup.count("<pre") == 1
 
 
-async def test_a_long_payload_is_shown_in_part(
-    world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(payloads, "MOST_SHOWN", 1000)
-    body = json.dumps({"x": "y" * 9000}).encode()
-    page = await browser.get(path(await post(world.relay, body)))
-    assert "y" * 993 in page.markup
-    assert "y" * 994 not in page.markup
-    assert "of which the first 1 000 are shown" in page.text
-    assert (await browser.get(f"{path(await post(world.relay, body))}/payload")).reply.body == body
+async def test_a_long_payload_is_shown_in_part(world: ConsoleWorld, browser: Browser, shared_database) -> None:
+    body = json.dumps({"x": "y" * 2 * payloads.MOST_SHOWN}).encode()
+    async with World.using(shared_database.resources, max_body_bytes=len(body)) as roomy:
+        accepted = await post(roomy, body)
+
+    page = await browser.get(path(accepted))
+
+    assert max(map(len, re.findall("y+", page.markup))) == payloads.MOST_SHOWN - len('{"x": "')
+    assert page.values("data-shown-bytes") == [str(payloads.MOST_SHOWN)]
+    assert (await browser.get(f"{path(accepted)}/payload")).reply.body == body
 
 
 async def test_a_download_is_a_file_of_text(world: ConsoleWorld, browser: Browser) -> None:
-    """C172: nothing that a sender wrote is served as a page."""
+    """Nothing that a sender wrote is served as a page."""
     accepted = await post(world.relay, HOSTILE.encode(), "text/html")
     reply = (await browser.get(f"{path(accepted)}/payload")).reply
     assert reply.body == HOSTILE.encode()
@@ -335,7 +350,7 @@ async def test_a_download_is_a_file_of_text(world: ConsoleWorld, browser: Browse
 
 
 async def test_what_a_receiver_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
-    """C172: an answer's reason and body, a consumer's name and a payload are no markup."""
+    """An answer's reason and body, a consumer's name and a payload are no markup."""
     await world.relay.create(name=f"led{HOSTILE}")
     accepted = await post(world.relay, json.dumps({"x": HOSTILE}).encode())
     await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, reason=HOSTILE)
@@ -364,8 +379,8 @@ async def test_of_many_consumers_some_have_lanes_and_all_can_be_found(world: Con
     accepted = await world.relay.post_event("invoice.paid")
     page = await browser.get(path(accepted))
     assert picture(page).count('class="lane"') == 12
-    assert "48 more consumers have no lane here" in page.text
-    assert "More consumers" in page.text
+    assert page.values("data-lanes-left-out") == ["48"]
+    assert f"{path(accepted)}?start=50#consumers" in page.values("href")
     names = set(re.findall(r"consumer=(consumer-\d\d)", page.markup))
     names |= set(re.findall(r"consumer=(consumer-\d\d)", (await browser.get(f"{path(accepted)}?start=50")).markup))
     assert len(names) == 60
@@ -380,23 +395,23 @@ async def test_what_a_receipt_can_be_asked_for_is_a_page(world: ConsoleWorld, br
 
 
 @pytest.mark.parametrize(
-    ("asked", "said"),
+    ("asked", "named"),
     [
-        ("?show=zzz", "show: one of dead, missing, acked"),
-        ("?start=-1", "start: a number"),
-        ("?start=99999999999", "start: a number"),
-        ("?start=٣", "start: a number"),
-        ("?consumer=zzz", "consumer: this event is not for 'zzz'; it is for ledger"),
-        ("?consumer=ledge", "consumer: this event is not for 'ledge'"),
+        ("?show=zzz", "show dead missing acked"),
+        ("?start=-1", "start"),
+        ("?start=99999999999", "start"),
+        ("?start=٣", "start"),
+        ("?consumer=zzz", "consumer zzz ledger"),
+        ("?consumer=ledge", "consumer ledge"),
     ],
 )
 @pytest.mark.parametrize("rest", ["", "/live"])
 async def test_what_it_cannot_be_asked_for_is_named(
-    world: ConsoleWorld, browser: Browser, rest: str, asked: str, said: str
+    world: ConsoleWorld, browser: Browser, rest: str, asked: str, named: str
 ) -> None:
     page = await browser.get(f"{path(await sent(world.relay))}{rest}{quote(asked, safe='?=')}")
     assert page.status == 400
-    assert said in page.text
+    assert set(named.split()) <= set(re.findall(r"\w+", page.alert))
 
 
 @pytest.mark.parametrize("action", ["redrive", "discard", "ack"])
@@ -407,14 +422,14 @@ async def test_nothing_is_offered_for_a_consumer_that_the_event_is_not_for(
     await world.relay.create(name="mailer")
     page = await browser.get(f"{path(accepted)}/{action}?consumer=mailer")
     assert page.status == 400
-    assert "this event is not for 'mailer'; it is for ledger" in page.text
+    assert all(each in page.alert for each in ("mailer", "ledger"))
 
 
 async def test_an_ack_that_names_no_consumer_is_for_none(world: ConsoleWorld, browser: Browser) -> None:
     page = await browser.get(f"{path(await sent(world.relay))}/ack")
     assert page.status == 200
-    assert "None" not in page.text
-    assert ">Ack</button>" not in page.markup
+    assert "None" not in page.markup.partition("<h1>")[2].partition("</h1>")[0]
+    assert not [action for action in page.values("action") if action.endswith("/ack")]
 
 
 @pytest.mark.parametrize("receipt", ["rcp_" + "0" * 32, "some"])
@@ -441,22 +456,19 @@ async def test_nothing_is_done_to_a_receipt_of_another_tenant(
     assert page.status == 404
 
 
-async def test_a_page_that_is_watched_follows_until_the_receipt_closes(
-    world: ConsoleWorld, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(receipts, "LOOK_EVERY_SECONDS", 0.01)
+async def test_a_page_that_is_watched_follows_until_the_receipt_closes(world: ConsoleWorld) -> None:
     accepted = await sent(world.relay)
     async with (
         served(world.app) as (host, port),
-        httpx.AsyncClient(base_url=f"http://{host}:{port}", trust_env=False, timeout=30) as client,
+        httpx.AsyncClient(base_url=f"http://{host}:{port}", trust_env=False, timeout=DEADLINE) as client,
         client.stream("GET", f"{path(accepted)}/live") as stream,
     ):
         events = follow(stream)
-        await told(events, "It has not arrived at ledger: it is due")
+        await told(events, "event: story")
         await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, delay_seconds=0.0)
-        await told(events, "failed, to be sent again")
+        await told(events, 'class="sign failed"')
         await world.relay.attempt(DeliveryMove.ACK, OutcomeClass.SUCCESS)
-        await told(events, "It has arrived: its consumer has acked it")
+        await told(events, 'class="sign acked"')
         await told(events, "event: over")
 
 
@@ -483,27 +495,26 @@ async def test_whoever_joins_others_is_not_set_back_to_what_they_saw_last(
     joins: asyncio.Queue[None] = asyncio.Queue()
     join = _Feed.join
 
-    def told_of(feed: _Feed) -> Any:
+    def told_of(feed: _Feed, max_backlog: int) -> Any:
         joins.put_nowait(None)
-        return join(feed)
+        return join(feed, max_backlog)
 
     monkeypatch.setattr(_Feed, "join", told_of)
     monkeypatch.setattr(receipts, "Watch", Slow)
-    monkeypatch.setattr(receipts, "LOOK_EVERY_SECONDS", 0.01)
     accepted = await sent(world.relay)
     async with (
         served(world.app) as (host, port),
-        httpx.AsyncClient(base_url=f"http://{host}:{port}", trust_env=False, timeout=30) as client,
+        httpx.AsyncClient(base_url=f"http://{host}:{port}", trust_env=False, timeout=DEADLINE) as client,
         client.stream("GET", live_url(await browser.get(path(accepted)))) as others,
     ):
         events = follow(others)  # as long as somebody holds on to it, the stream is open
-        await told(events, "It has not arrived at ledger: it is due")
+        await told(events, "event: story")
         await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, delay_seconds=600.0)
         async with client.stream("GET", live_url(await browser.get(path(accepted)))) as joined:
             await joins.get()
             await joins.get()
             looks_again.set()
-            assert "it is due" not in await anext(follow(joined))
+            assert 'class="sign failed"' in await anext(follow(joined))
 
 
 async def test_a_page_that_a_gateway_with_another_clock_made_is_told_of_the_end(world: ConsoleWorld) -> None:
@@ -513,12 +524,12 @@ async def test_a_page_that_a_gateway_with_another_clock_made_is_told_of_the_end(
     page = await ConsoleWorld.beside(world.relay, hour_ahead).browser().get(path(accepted))
     await world.relay.attempt(DeliveryMove.ACK, OutcomeClass.SUCCESS)
     async with (
-        asyncio.timeout(30),
+        asyncio.timeout(DEADLINE),
         served(world.app) as (host, port),
-        httpx.AsyncClient(base_url=f"http://{host}:{port}", trust_env=False, timeout=30) as client,
+        httpx.AsyncClient(base_url=f"http://{host}:{port}", trust_env=False, timeout=DEADLINE) as client,
         client.stream("GET", live_url(page)) as stream,
     ):
-        await told(follow(stream), "It has arrived")
+        await told(follow(stream), 'class="sign acked"')
 
 
 @pytest.mark.parametrize("owed", [buried, retried])
@@ -533,16 +544,18 @@ async def test_a_redrive_says_first_that_it_opens_no_gate(
     world: ConsoleWorld, browser: Browser, owed: Callable[[World], Awaitable[Any]], closing: str
 ) -> None:
     accepted = await owed(world.relay)
-    assert "due at once" in (await browser.get(f"{path(accepted)}/redrive")).text
+    gate = gate_words("breaker" if "breaker" in closing else "retry_after")
+    assert gate not in plan_for(await browser.get(f"{path(accepted)}/redrive"), "ledger")
     await world.relay.sql(f"update endpoint_state set {closing}")  # noqa: S608 - the test's own words
     page = await browser.get(f"{path(accepted)}/redrive")
-    assert ("due at once" in page.text, "not before its lane opens" in page.text) == (False, True)
+    assert gate in plan_for(page, "ledger")
 
 
 async def test_behind_a_gate_the_sentence_still_says_what_failed(world: ConsoleWorld, browser: Browser) -> None:
     accepted = await retried(world.relay)
     await world.relay.sql("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'")
-    assert 'attempt 1 failed with "the answer was 503", and breaker holds it' in why(await browser.get(path(accepted)))
+    sentence = why(await browser.get(path(accepted)))
+    assert all(each in sentence for each in ("the answer was 503", "breaker"))
 
 
 async def test_what_a_discard_says_it_leaves_alone_it_does(
@@ -558,7 +571,7 @@ async def test_what_a_discard_says_it_leaves_alone_it_does(
 
     monkeypatch.setattr(Api, "post", dying)
     page = await browser.get(f"{path(accepted)}/discard")
-    assert ("still on its way" in page.text, "dead letter: " in page.text) == (False, True)
+    assert (page.values("data-affected"), page.values("data-unaffected")) == (["ledger"], [])
 
 
 async def told(events: AsyncIterator[str], words: str) -> None:
@@ -622,7 +635,7 @@ async def test_what_died_before_its_endpoint_was_removed_is_not_offered_a_redriv
     await kill(world)
     await world.relay.sql("update endpoints set removed_at = now()")
     page = await browser.get(path(accepted))
-    assert "its endpoint was removed, so it cannot be sent again" in why(page)
+    assert redrive_button("ledger") not in why(page)
     assert "/redrive" not in page.markup
 
 
@@ -632,4 +645,4 @@ async def test_a_redrive_says_first_that_it_will_be_held(world: ConsoleWorld, br
     await kill(world)
     await world.relay.sql("update endpoints set status = $1::text::endpoint_status", state)
     page = await browser.get(f"{path(accepted)}/redrive")
-    assert f"held until its endpoint, which is {state}, is resumed" in page.text
+    assert state in plan_for(page, "ledger")

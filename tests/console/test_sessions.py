@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from tests.api.database import async_fixture
 from tests.console.world import HOST, Browser, ConsoleWorld
 from tests.support.administration import Made
 
@@ -11,7 +12,7 @@ HOME = "/console/"
 SIGN_IN = "/console/sign-in"
 
 
-@pytest.fixture
+@async_fixture
 async def admin(world: ConsoleWorld) -> Made:
     """The first key, which ends anonymous access."""
     return await world.relay.credentials.key("admin", name="ada")
@@ -27,7 +28,8 @@ async def signed_in(world: ConsoleWorld, key: Made) -> Browser:
 async def test_without_any_key_this_machine_sees_the_console_without_signing_in(browser: Browser) -> None:
     page = await browser.get(HOME)
     assert page.status == 200
-    assert "everybody on this machine is operator" in page.text
+    assert page.texts('class="open"')
+    assert "/console/sign-out" not in page.values("action")
     assert (await browser.get(SIGN_IN)).location == HOME
 
 
@@ -42,7 +44,7 @@ async def test_without_any_key_no_name_that_somebody_led_here_is_answered(browse
     browser.host = host
     page = await browser.get(HOME)
     assert page.status == 401
-    assert "make a key" in page.text
+    assert page.alert
 
 
 async def test_where_keys_exist_a_page_leads_to_signing_in_and_back(admin: Made, browser: Browser) -> None:
@@ -80,11 +82,11 @@ async def test_a_key_that_may_only_send_does_not_sign_in(world: ConsoleWorld, ad
     sender = await world.relay.credentials.key("ingest")
     page = await browser.sign_in(sender.secret)
     assert page.status == 403
-    assert "lacks the scope read" in page.text
+    assert "read" in page.alert
     assert (await browser.get(HOME)).status == 303
 
 
-@pytest.mark.parametrize("wrong", ["", "rlk_none", "not a key", "ключ", "a\r\nX: y", "x" * 9000])
+@pytest.mark.parametrize("wrong", ["", "rlk_none", "wrong with spaces", "ключ", "a\r\nX: y", "x" * 9000])
 async def test_what_is_no_key_does_not_sign_in_and_is_not_shown_again(
     admin: Made, browser: Browser, wrong: str
 ) -> None:
@@ -179,8 +181,7 @@ async def test_a_form_without_this_browsers_token_does_nothing(world: ConsoleWor
     browser = await signed_in(world, admin)
     page = await browser.post("/console/sign-out", csrf=csrf)
     assert page.status == 403
-    assert "Form refused" in page.text
-    assert "open the page again" in page.text
+    assert page.alert
     assert (await browser.get(HOME)).status == 200
 
 

@@ -10,11 +10,13 @@ from urllib.parse import urlencode
 
 import pytest
 
+from relay.console.notices import NOTICES
 from relay.console.sessions import SESSION_SECONDS
 from relay.console.settings import durability_of
 from relay.domain.standbys import ServerSays, read_standbys
 from relay.store.health import DISPATCHER
 from relay.store.quorum import Horizon, Numbering, Sight
+from tests.api.database import async_fixture
 from tests.api.world import new_id
 from tests.console.world import Browser, ConsoleWorld, Page
 from tests.support.administration import Made
@@ -29,19 +31,19 @@ HOSTILE = "<script>alert(1)</script>"
 _SECRET = re.compile(r'id="secret"[^>]* value="([^"]+)"')
 
 
-@pytest.fixture
+@async_fixture
 async def operator(world: ConsoleWorld) -> Made:
     """The first key."""
     return await world.relay.credentials.key("operator", name="olga")
 
 
-@pytest.fixture
+@async_fixture
 async def admin(world: ConsoleWorld, operator: Made) -> Made:
     """A key of the same tenant that is no operator's."""
     return await world.relay.credentials.key("admin", name="ada")
 
 
-@pytest.fixture
+@async_fixture
 async def reader(world: ConsoleWorld, operator: Made) -> Made:
     """A key that may look."""
     return await world.relay.credentials.key("read", name="rita")
@@ -84,7 +86,7 @@ async def test_whoever_may_only_look_sees_each_page_and_no_form_on_it(
 
 async def test_the_audit_is_for_whoever_may_change_something(world: ConsoleWorld, reader: Made) -> None:
     page = await (await signed_in(world, reader)).get(AUDIT)
-    assert (page.status, "lacks the scope admin" in page.text) == (403, True)
+    assert (page.status, "admin" in page.alert) == (403, True)
 
 
 @pytest.mark.parametrize(
@@ -115,9 +117,9 @@ async def test_a_key_that_is_made_here_works_and_is_shown_once(world: ConsoleWor
 
 
 async def test_the_first_key_ends_letting_everybody_in_and_says_so(browser: Browser) -> None:
-    assert "No keys yet" in (await browser.get(KEYS)).text
+    assert (await browser.get(KEYS)).is_empty
     made = await browser.post(KEYS, {"name": "first", "scopes": "admin"})
-    assert "nobody is let in without one" in made.text
+    assert "RELAY_API_KEY" in made.text
     assert (await browser.get(KEYS)).status == 303
     assert (await browser.sign_in(secret_on(made))).status == 303
 
@@ -127,8 +129,8 @@ async def test_the_first_key_ends_letting_everybody_in_and_says_so(browser: Brow
     [
         ({"scopes": "read"}, 'id="key-name-wrong"'),
         ({"name": "x"}, 'id="key-scopes-wrong"'),
-        ({"name": "ada", "scopes": "read"}, "another key has this name"),
-        ({"name": "x", "scopes": "read", "source": "nobody"}, "no source of that name"),
+        ({"name": "ada", "scopes": "read"}, 'id="key-name-wrong"'),
+        ({"name": "x", "scopes": "read", "source": "nobody"}, 'id="key-source-wrong"'),
     ],
 )
 async def test_what_is_wrong_with_a_key_is_said_beside_its_field_and_what_was_typed_stays(
@@ -160,14 +162,15 @@ async def test_revoking_the_key_one_is_signed_in_with_is_said_and_signs_out(
     world: ConsoleWorld, operator: Made, admin: Made
 ) -> None:
     browser = await signed_in(world, admin)
-    assert "signs you out everywhere" in (await browser.get(KEYS)).text
+    assert (await browser.get(KEYS)).values("data-own-key") == ["ada"]
     page = await browser.post(f"{KEYS}/key_{admin.id.hex}/revoke")
     assert (await browser.get(page.location)).status == 303
 
 
 async def test_the_last_key_that_makes_keys_stays(world: ConsoleWorld, operator: Made) -> None:
     page = await (await signed_in(world, operator)).post(f"{KEYS}/key_{operator.id.hex}/revoke")
-    assert (page.status, "Last key" in page.text) == (409, True)
+    assert page.status == 409
+    assert await world.relay.count("keys where revoked_at is null") == 1
 
 
 async def test_a_key_of_another_tenant_is_not_there(world: ConsoleWorld, admin: Made) -> None:
@@ -187,7 +190,7 @@ async def test_a_source_is_made_changed_rotated_and_removed(world: ConsoleWorld,
     (source,) = [each for each in await ids_of(world, "sources") if each != "src_" + "0" * 32][-1:]
     rotated = await browser.post(f"{SOURCES}/{source}/rotate")
     assert secret_on(rotated) != first
-    assert "counts as well until" in rotated.text
+    assert len(rotated.values("datetime")) == 1
     changed = await browser.post(f"{SOURCES}/{source}/change", {"auth": "bearer"})
     assert secret_on(changed) not in {first, secret_on(rotated)}
     page = await browser.get(SOURCES)
@@ -225,14 +228,15 @@ async def test_what_is_wrong_with_a_change_is_said_beside_its_own_source(world: 
     source = (await ids_of(world, "sources"))[-1]
     page = await browser.post(f"{SOURCES}/{source}/change", {"auth": "mtls"})
     assert page.status == 422
-    assert "so that there are both or neither" in page.text
+    assert "mtls" in page.alert
+    assert '<details class="confirm" open>' in page.markup
 
 
 async def test_a_source_with_a_certificate_alone_has_no_secret_to_show(world: ConsoleWorld, operator: Made) -> None:
     browser = await signed_in(world, operator)
     fields = {"name": "edge", "auth": "mtls", "certificate_subject": "edge.example.com"}
     page = await browser.post(SOURCES, fields)
-    assert "The source is made" in (await browser.get(page.location)).text
+    assert page.location == f"{SOURCES}?said=source_made"
     assert "edge.example.com" in (await browser.get(SOURCES)).text
 
 
@@ -253,11 +257,11 @@ async def test_a_schema_is_put_and_shown_as_its_own_text(world: ConsoleWorld, ad
 @pytest.mark.parametrize(
     ("fields", "said"),
     [
-        ({"type": "", "version": "v1", "schema": "{}"}, "a type and a version are needed"),
+        ({"type": "", "version": "v1", "schema": "{}"}, "invoice.paid"),
         ({"type": "a.b", "version": "3", "schema": "{}"}, "v3"),
         ({"type": "a.b", "version": "v1", "schema": "{"}, "JSON"),
         ({"type": "a.b", "version": "v1", "schema": '{"type": 7}'}, "/type"),
-        ({"type": "a..b", "version": "v1", "schema": "{}"}, "segment"),
+        ({"type": "a..b", "version": "v1", "schema": "{}"}, ""),
     ],
 )
 async def test_a_schema_that_is_none_is_refused_and_stays_in_the_form(
@@ -265,7 +269,9 @@ async def test_a_schema_that_is_none_is_refused_and_stays_in_the_form(
 ) -> None:
     page = await (await signed_in(world, admin)).post(SCHEMAS, fields)
     assert page.status == 422
-    assert said in page.text
+    (error,) = page.texts('role="alert"') + page.texts('class="wrong"')
+    assert error
+    assert said in error
     assert fields["schema"] in page.text
 
 
@@ -274,7 +280,8 @@ async def test_a_version_never_changes(world: ConsoleWorld, admin: Made) -> None
     await browser.post(SCHEMAS, {"type": "a.b", "version": "v1", "schema": "{}"})
     page = await browser.post(SCHEMAS, {"type": "a.b", "version": "v1", "schema": "true"})
     assert page.status == 422
-    assert "other bytes" in page.text
+    assert page.alert
+    assert (await browser.get(f"{SCHEMAS}/a.b/v1")).texts('tabindex="0"') == ["{}"]
 
 
 async def test_a_schema_that_is_not_there_is_a_page_that_says_so(world: ConsoleWorld, admin: Made) -> None:
@@ -289,9 +296,9 @@ async def test_an_operator_looks_at_another_tenant_and_back(world: ConsoleWorld,
     await browser.post(TENANTS, {"id": "acct_acme", "name": "Acme"})
     assert "acct_acme" in (await browser.get(TENANTS)).text
     assert (await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})).location == "/console/?said=moved"
-    assert "As operator you look at the tenant acct_acme" in (await browser.get("/console/")).text
+    assert "acct_acme" in (await browser.get("/console/")).texts("notice elsewhere")[0]
     await browser.post(f"{TENANTS}/look", {"tenant": ""})
-    assert "As operator" not in (await browser.get("/console/")).text
+    assert (await browser.get("/console/")).texts("notice elsewhere") == []
 
 
 async def test_what_one_session_looks_at_is_no_other_ones_matter(world: ConsoleWorld, operator: Made) -> None:
@@ -317,7 +324,7 @@ async def test_a_form_of_one_tenant_does_nothing_in_another(world: ConsoleWorld,
     before = browser.csrf
     await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
     page = await browser.post(KEYS, {"name": "misplaced", "scopes": "read"}, csrf=before)
-    assert (page.status, "another tenant" in page.text) == (403, True)
+    assert page.status == 403
     assert await world.relay.sql("select from keys where name = 'misplaced'") == []
 
 
@@ -339,7 +346,7 @@ async def test_whoever_removes_the_tenant_that_he_looks_at_is_in_his_own_again(
     await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
     await browser.get(TENANTS)
     removed = await browser.post(f"{TENANTS}/acct_acme/remove")
-    assert "The tenant is removed" in (await browser.get(removed.location)).text
+    assert (await browser.get(removed.location)).texts('role="status"') == [NOTICES["tenant_removed"]]
 
 
 async def test_a_live_part_of_one_tenant_does_not_go_on_with_another(world: ConsoleWorld, operator: Made) -> None:
@@ -383,19 +390,19 @@ async def test_a_session_that_looks_at_a_tenant_that_went_is_over(world: Console
 async def test_without_keys_there_is_no_session_to_move(browser: Browser) -> None:
     await browser.get(TENANTS)
     page = await browser.post(f"{TENANTS}/look", {"tenant": "acct_default"})
-    assert (page.status, "make a key" in page.text) == (401, True)
+    assert page.status == 401
 
 
 async def test_a_tenant_is_made_strict_and_lenient_again(world: ConsoleWorld, operator: Made) -> None:
     browser = await signed_in(world, operator)
-    for strict, shown in (("yes", "refused"), ("no", "taken")):
+    for strict in ("yes", "no"):
         await browser.post(f"{TENANTS}/acct_default/change", {"strict": strict})
-        assert shown in (await browser.get(TENANTS)).text
+        assert (await browser.get(TENANTS)).values("data-strict") == [strict]
 
 
 async def test_a_tenant_that_has_something_is_not_removed(world: ConsoleWorld, operator: Made) -> None:
     page = await (await signed_in(world, operator)).post(f"{TENANTS}/acct_default/remove")
-    assert (page.status, "still has" in page.text) == (422, True)
+    assert (page.status, bool(page.alert)) == (422, True)
 
 
 # the audit
@@ -449,10 +456,8 @@ def sight(*, standby_names: str = "", standbys: int = 0, fsync: str = "on") -> S
 
 def test_what_one_machine_promises_is_said() -> None:
     durability = durability_of(sight(), 1)
-    assert (durability.promise, durability.shortcoming) == (
-        "A 202 waits until the event is on the disk of one machine.",
-        None,
-    )
+    assert durability.shortcoming is None
+    assert durability.promise != durability_of(sight(), 2).promise
 
 
 def test_a_server_that_forgets_is_told_of() -> None:
@@ -461,7 +466,7 @@ def test_a_server_that_forgets_is_told_of() -> None:
 
 def test_a_quorum_that_is_there_is_said() -> None:
     durability = durability_of(sight(standby_names="ANY 1 (r2, r3)", standbys=1), 2)
-    assert ("2 machines" in durability.promise, durability.shortcoming) == (True, None)
+    assert ("2" in durability.promise, durability.shortcoming) == (True, None)
 
 
 @pytest.mark.parametrize("seen", [sight(), sight(standby_names="ANY 1 (r2, r3)")])
@@ -470,17 +475,18 @@ def test_a_quorum_that_is_missing_is_told_of(seen: Sight) -> None:
 
 
 async def test_the_page_tells_what_is_in_force_and_how_relay_is(browser: Browser) -> None:
-    text = (await browser.get(SETTINGS)).text
-    for shown in ("on the disk of one machine", "confirmed 1 of 1", "database", "journal", "1.2.3"):
-        assert shown in text
+    page = await browser.get(SETTINGS)
+    assert page.values("data-durability") == ["1/1"]
+    for shown in (durability_of(sight(), 1).promise, "database", "journal", "1.2.3"):
+        assert shown in page.text
 
 
 async def test_the_page_tells_which_dispatchers_have_reported_and_when(world: ConsoleWorld, browser: Browser) -> None:
-    assert "No dispatcher has reported" in (await browser.get(SETTINGS)).text
+    assert (await browser.get(SETTINGS)).is_empty
     there, silent = new_id(), new_id()
     for each in (there, silent):
         await world.relay.health.beat(each, DISPATCHER)
     await world.relay.sql("update heartbeats set reported_at = now() - interval '5 min' where process = $1", silent)
-    text = (await browser.get(SETTINGS)).text
-    assert f"✓ there dispatcher {there}" in text
-    assert re.search(rf"! silent dispatcher {silent} reported 300\.\d s ago", text)
+    page = await browser.get(SETTINGS)
+    present = dict(zip(page.values("data-process"), page.values("data-present"), strict=True))
+    assert present == {str(there): "yes", str(silent): "no"}

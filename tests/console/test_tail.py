@@ -15,13 +15,13 @@ import pytest
 from starlette.types import Message
 
 from relay.console import following
-from relay.console import tail as tail_module
 from relay.console.bookmarks import ON_PAGE, Bookmark
 from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.domain.outcome import OutcomeClass
 from relay.store.tail import Became, Tail
+from tests.api.world import DEADLINE
 from tests.console.test_events import HOSTILE, listed
-from tests.console.world import HOST, Browser, ConsoleWorld, Page
+from tests.console.world import HOST, Browser, ConsoleWorld, Page, values_of
 from tests.store.world import TENANT
 from tests.support.world import real_ambient
 
@@ -53,7 +53,7 @@ class Stream:
 
     async def next(self, name: str = "rows") -> Told:
         """The next event of that name; the others before it are passed over."""
-        async with asyncio.timeout(20):
+        async with asyncio.timeout(DEADLINE):
             while True:
                 while self._heard:
                     told = self._heard.pop(0)
@@ -106,19 +106,13 @@ async def watching(
 
     serving = asyncio.create_task(serve())
     try:
-        start = await asyncio.wait_for(stream.messages.get(), 20)
+        start = await asyncio.wait_for(stream.messages.get(), DEADLINE)
         assert start["status"] == 200, start
         yield stream
     finally:
         left.set()
         serving.cancel()
         await asyncio.gather(serving, return_exceptions=True)
-
-
-@pytest.fixture(autouse=True)
-def often(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(tail_module, "EVERY_SECONDS", 0.02)
-    monkeypatch.setattr(following, "LONGEST_REST_SECONDS", 0.0)
 
 
 def live_url(page: Page) -> str:
@@ -131,7 +125,7 @@ async def test_the_page_shows_the_last_events_without_script(world: ConsoleWorld
     accepted = [each["receipt_id"] for each in await world.relay.post_batch(60)]
     page = await browser.get(PATH)
     assert listed(page) == accepted[:-51:-1]
-    assert 'href="/console/tail">Refresh' in page.markup
+    assert page.values("href").count(PATH) == 2, "the navigation and the refresh link"
 
 
 async def test_what_comes_in_is_told_to_the_page_that_is_open(world: ConsoleWorld, browser: Browser) -> None:
@@ -147,15 +141,13 @@ async def test_what_comes_in_is_told_to_the_page_that_is_open(world: ConsoleWorl
     assert before["receipt_id"] in page.markup
 
 
-async def test_whoever_is_cut_off_goes_on_in_another_process(
-    world: ConsoleWorld, browser: Browser, database_dsn: str
-) -> None:
+async def test_whoever_is_cut_off_goes_on_in_another_process(world: ConsoleWorld, browser: Browser) -> None:
     url = live_url(await browser.get(PATH))
     first = await world.relay.post_event()
     async with watching(world, url) as stream:
         last = (await stream.next()).id
     missed = [each["receipt_id"] for each in await world.relay.post_batch(3)]
-    async with ConsoleWorld.over(database_dsn) as other, watching(other, url, last=last) as stream:
+    async with ConsoleWorld.over(world.relay.dsn) as other, watching(other, url, last=last) as stream:
         told = await stream.next()
     assert told.receipts == missed[::-1]
     assert first["receipt_id"] not in told.receipts
@@ -168,21 +160,18 @@ async def test_whoever_was_away_too_long_is_told_how_much_was_left_out(world: Co
     async with watching(world, url) as stream:
         told = await stream.next()
     assert told.receipts == newest[:-51:-1]
-    assert "and 150 more" in told.data
+    assert values_of(told.data, "data-events") == ["150"]
 
 
-async def test_of_many_at_once_some_are_shown_and_the_rest_is_counted(
-    world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(following, "TOLD_AT_ONCE", 2)
+async def test_of_many_at_once_some_are_shown_and_the_rest_is_counted(world: ConsoleWorld, browser: Browser) -> None:
     url = live_url(await browser.get(PATH))
     async with watching(world, url) as stream:
         await world.relay.post_event()
         await stream.next()
-        newest = [each["receipt_id"] for each in await world.relay.post_batch(9)]
+        newest = [each["receipt_id"] for each in await world.relay.post_batch(following.TOLD_AT_ONCE + 7)]
         told = await stream.next()
-    assert told.receipts == newest[:-3:-1]
-    assert "and 7 more" in told.data
+    assert told.receipts == newest[7:][::-1]
+    assert values_of(told.data, "data-events") == ["7"]
 
 
 async def test_what_becomes_of_an_event_is_brought_up_to_date(world: ConsoleWorld, browser: Browser) -> None:
@@ -190,15 +179,15 @@ async def test_what_becomes_of_an_event_is_brought_up_to_date(world: ConsoleWorl
     await world.relay.create(name="crm")
     shown = await world.relay.post_event()
     page = await browser.get(PATH)
-    assert "acked 0 of 2" in page.text
+    assert page.values("data-acked") == ["0/2"]
     async with watching(world, live_url(page)) as stream:
-        assert "pending" in (await stream.next("became")).data
+        assert values_of((await stream.next("became")).data, "data-acked") == ["0/2"]
         key = re.search(r'id="(became-\d+)"', page.markup)
         assert key
         await world.relay.send("POST", f"/v1/receipts/{shown['receipt_id']}/acks", {"consumer": "crm"})
         told = await stream.next("became")
         assert f'id="{key[1]}"' in told.data
-        assert "acked 1 of 2" in told.data
+        assert values_of(told.data, "data-acked") == ["1/2"]
     assert shown["receipt_id"] in page.markup
 
 
@@ -210,9 +199,10 @@ async def test_a_dead_letter_and_a_retry_are_said_with_their_reason(world: Conso
     await world.relay.attempt(
         DeliveryMove.BURY, OutcomeClass.PERMANENT, status_code=404, dead_reason=DeadReason.PERMANENT_FAILURE
     )
-    text = (await browser.get(PATH)).text
-    for words in ("… retrying", "next attempt", "1 dead letter", "ledger: "):
-        assert words in text
+    page = await browser.get(PATH)
+    assert page.states == ["bad", "warn"]
+    assert "ledger" in page.texts("why-not")[0]
+    assert len(page.texts("data-next-attempt")) == 1
 
 
 async def test_a_page_with_a_filter_is_told_of_what_fits_alone(world: ConsoleWorld, browser: Browser) -> None:
@@ -229,7 +219,7 @@ async def test_a_page_with_a_filter_is_told_of_what_fits_alone(world: ConsoleWor
 async def test_a_bad_filter_is_said_beside_its_field(browser: Browser) -> None:
     page = await browser.get(f"{PATH}?consumer=nobody")
     assert page.status == 400
-    assert "no endpoint (nor a removed one) is named" in page.text
+    assert "nobody" in page.texts('id="consumer-wrong"')[0]
     assert _LIVE.search(page.markup) is None
 
 
@@ -256,7 +246,7 @@ async def test_nobody_is_told_of_the_events_of_another_tenant(world: ConsoleWorl
 
 
 async def test_what_a_sender_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
-    """C172, in the tail: what a receiver answered stands in a row."""
+    """Cross-site scripting in the tail: what a receiver answered stands in a row."""
     await world.relay.create(name="ledger")
     url = live_url(await browser.get(PATH))
     await world.relay.post_event()
@@ -282,7 +272,7 @@ async def test_many_who_watch_cost_one_look(
         return await look(self)
 
     monkeypatch.setattr(following.Following, "look", counted)
-    monkeypatch.setattr(tail_module, "EVERY_SECONDS", 30.0)
+    world = ConsoleWorld.beside(world.relay, replace(real_ambient(), sleep=lambda _: asyncio.Event().wait()))
     await world.relay.post_event()
     url = live_url(await browser.get(PATH))
     await world.relay.post_event()
@@ -315,7 +305,7 @@ async def test_whoever_comes_back_is_told_how_just_the_rows_stand_that_the_page_
     async with watching(world, live_url(page), last=last) as stream:
         told = await stream.next("became")
     assert sorted(re.findall(r'id="became-(\d+)"', told.data)) == sorted(kept)
-    assert told.data.count("acked 1 of 1") == len(kept)
+    assert values_of(told.data, "data-acked") == ["1/1"] * len(kept)
 
 
 @pytest.fixture
@@ -339,9 +329,8 @@ async def test_the_page_sums_up_no_more_events_than_it_shows(
     assert len(listed(await browser.get(PATH))) == len(summed_up) == 50
 
 
-async def test_a_dear_look_rests(world: ConsoleWorld, summed_up: list[UUID], monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_dear_look_rests(world: ConsoleWorld, summed_up: list[UUID]) -> None:
     """By this clock it takes a quarter of a second to sum up a receipt."""
-    monkeypatch.setattr(following, "LONGEST_REST_SECONDS", 10.0)
     rested = 0.0
     ambient = replace(real_ambient(), monotonic=lambda: len(summed_up) / 4 + rested)
     feed = following.Following(Tail(world.relay.database, world.relay.barrier), TENANT, following.Wanted(), ambient)
@@ -359,7 +348,8 @@ async def test_behind_a_gate_a_row_names_that_and_no_time(world: ConsoleWorld, b
     await world.relay.create(name="ledger")
     await world.relay.post_event()
     await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, delay_seconds=600.0)
-    assert "next attempt not before" in (await browser.get(PATH)).text
+    assert (await browser.get(PATH)).texts("data-next-attempt")
     await world.relay.sql("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'")
     page = await browser.get(PATH)
-    assert ("waits, breaker" in page.text, "next attempt" in page.text) == (True, False)
+    assert "breaker" in page.texts('class="state ')[0]
+    assert page.texts("data-next-attempt") == []

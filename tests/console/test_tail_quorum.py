@@ -13,7 +13,7 @@ from relay.store.endpoints import Endpoints
 from relay.store.journal import Journal
 from relay.store.tail import Followed, Tail
 from relay.store.vault import Vault, new_key
-from tests.api.world import JSON, World
+from tests.api.world import DEADLINE, JSON, World
 from tests.store.world import TENANT, event
 from tests.support.asgi import call
 from tests.support.cluster import Cluster
@@ -24,7 +24,7 @@ FROM_DAY = datetime.now(UTC).date() - timedelta(days=1)
 
 @pytest.fixture
 async def world(cluster: Cluster, cluster_database: str) -> AsyncIterator[World]:
-    async with World.over(cluster.dsn(cluster_database), quorum=2) as made:
+    async with World.over(cluster.dsn(cluster_database), quorum=2, quorum_seconds=0.25) as made:
         yield made
         cluster.thaw()
 
@@ -35,7 +35,7 @@ async def follow(world: World, after: int = 0) -> Followed | None:
 
 async def confirmed(world: World, after: int = 0) -> Followed:
     """A look that had its proof: on a busy machine standbys may be too late for one, and the next one is asked."""
-    found = await eventually(partial(follow, world, after), 30.0, "the quorum confirms a look")
+    found = await eventually(partial(follow, world, after), DEADLINE, "the quorum confirms a look")
     assert found is not None
     return found
 
@@ -63,7 +63,8 @@ async def test_an_event_is_told_once_it_is_on_the_quorum_and_not_jumped_over_unt
 
 
 async def test_an_event_that_was_refused_for_want_of_the_quorum_is_not_told(world: World, cluster: Cluster) -> None:
-    await world.create(name="ledger")
+    async with World.over(world.dsn, quorum=2) as patient:
+        await patient.create(name="ledger")
     cluster.freeze()
     reply = await call(world.app, "POST", "/v1/events", headers=[JSON], body=b'{"type":"invoice.paid"}')
     assert reply.status == 503

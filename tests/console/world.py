@@ -5,10 +5,12 @@ Owns the wiring that the composition root does in the product. `Browser` runs no
 
 from __future__ import annotations
 
+import asyncio
 import re
+import time
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from html import unescape
 from urllib.parse import urlencode
@@ -16,6 +18,7 @@ from urllib.parse import urlencode
 from starlette.types import ASGIApp
 
 from relay.console import ConsoleDeps, create_console
+from relay.console.deps import BulkLimits
 from relay.console.sessions import COOKIE
 from relay.domain.ambient import Ambient
 from relay.store.quorum import see
@@ -33,6 +36,28 @@ FORM = ("Content-Type", "application/x-www-form-urlencoded")
 _TOKEN = re.compile(r'name="csrf" value="([0-9a-f]{64})"')
 _SET_COOKIE = re.compile(rf"{COOKIE}=([^;]*)")
 _TAG = re.compile(r"<[^>]*>")
+
+
+SPEEDUP = 50
+
+
+def fast_ambient() -> Ambient:
+    """Return clocks that shorten the polling intervals of live pages."""
+    return replace(
+        real_ambient(),
+        monotonic=lambda: time.monotonic() * SPEEDUP,
+        sleep=lambda seconds: asyncio.sleep(seconds / SPEEDUP),
+    )
+
+
+def text_of(markup: str) -> str:
+    """Strip the tags and collapse the whitespace."""
+    return " ".join(unescape(_TAG.sub(" ", markup)).split())
+
+
+def values_of(markup: str, attribute: str) -> list[str]:
+    """Return the attribute's value on every element that has it."""
+    return [unescape(value) for value in re.findall(rf'\s{attribute}="([^"]*)"', markup)]
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +79,32 @@ class Page:
     @property
     def text(self) -> str:
         """What one reads: without tags, with single spaces."""
-        return " ".join(unescape(_TAG.sub(" ", self.markup)).split())
+        return text_of(self.markup)
+
+    def values(self, attribute: str) -> list[str]:
+        """Return the attribute's value on every element that has it."""
+        return values_of(self.markup, attribute)
+
+    def texts(self, marker: str) -> list[str]:
+        """Return the text of every element whose start tag contains `marker`, such as `class="empty"`."""
+        found = re.findall(rf"<(\w+)\s[^>]*{re.escape(marker)}[^>]*>(.*?)</\1>", self.markup, re.DOTALL)
+        return [text_of(content) for _, content in found]
+
+    @property
+    def alert(self) -> str:
+        """The text of the page's only error message."""
+        (text,) = self.texts('role="alert"')
+        return text
+
+    @property
+    def states(self) -> list[str]:
+        """The style of each status label: `good`, `wait`, `warn` or `bad`."""
+        return re.findall(r'class="state (\w+)"', self.markup)
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether a placeholder stands in for an empty list."""
+        return '<p class="empty">' in self.markup
 
     @property
     def location(self) -> str:
@@ -122,10 +172,12 @@ class ConsoleWorld:
     async def over(cls, dsn: str) -> AsyncIterator[ConsoleWorld]:
         """A process over that database."""
         async with World.over(dsn) as relay:
-            yield cls.beside(relay, real_ambient())
+            yield cls.beside(relay)
 
     @classmethod
-    def beside(cls, relay: World, ambient: Ambient) -> ConsoleWorld:
+    def beside(
+        cls, relay: World, ambient: Ambient | None = None, *, bulk: BulkLimits | None = None, tail: Tail | None = None
+    ) -> ConsoleWorld:
         """A console with these clocks in front of that."""
         console = create_console(
             ConsoleDeps(
@@ -135,11 +187,12 @@ class ConsoleWorld:
                 requests=SignedRequests(relay.database),
                 sight=partial(see, relay.database),
                 quorum=1,
-                tail=Tail(relay.database, relay.barrier),
+                tail=tail or Tail(relay.database, relay.barrier),
                 health=relay.health,
-                ambient=ambient,
+                ambient=ambient or fast_ambient(),
                 is_draining=relay.draining,
                 version="1.2.3",
+                bulk=bulk or BulkLimits(),
             )
         )
         return cls(relay, beneath("/console", console, relay.app))

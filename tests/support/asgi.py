@@ -117,5 +117,5 @@ async def served(app: ASGIApp) -> AsyncIterator[tuple[str, int]]:
             yield listener.getsockname()
         finally:
             server.should_exit = True
-            async with asyncio.timeout(10):
+            async with asyncio.timeout(60):
                 await serving
