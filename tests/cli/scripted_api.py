@@ -46,6 +46,7 @@ def scripted(answer: Callable[[Call], Answer], tls: SSLContext | None = None) ->
 
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
+        disable_nagle_algorithm = True
 
         def _do(self) -> None:
             length = int(self.headers.get("content-length", 0))
@@ -77,6 +78,6 @@ def scripted(answer: Callable[[Call], Answer], tls: SSLContext | None = None) ->
         api.url = f"{'https' if tls else 'http'}://{LOOPBACK}:{server.server_port}"
         if tls:
             server.socket = tls.wrap_socket(server.socket, server_side=True)
-        Thread(target=server.serve_forever, daemon=True).start()
+        Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True).start()
         yield api
         server.shutdown()

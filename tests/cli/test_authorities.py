@@ -45,29 +45,31 @@ def test_a_private_authority_is_believed_on_this_machine_and_no_proxy_asked(
 @pytest.mark.parametrize(
     ("name", "expired", "trusted", "remedy"),
     [
-        (HERE, False, False, "set SSL_CERT_FILE to a file with the certificate of its authority, in PEM"),
-        ("relay.example.com", False, True, "set RELAY_URL to a name that it has"),
-        (HERE, True, True, "renew it there, or set the clock here"),
+        (HERE, False, False, {"SSL_CERT_FILE"}),
+        ("relay.example.com", False, True, {"RELAY_URL"}),
+        (HERE, True, True, set()),
     ],
     ids=["unknown authority", "another name", "expired"],
 )
 def test_a_certificate_that_is_not_believed_is_told_with_the_remedy(
-    lonely: Shell, authority: Authority, tmp_path: Path, name: str, expired: bool, trusted: bool, remedy: str
+    lonely: Shell, authority: Authority, tmp_path: Path, name: str, expired: bool, trusted: bool, remedy: set[str]
 ) -> None:
     environment = {"SSL_CERT_FILE": str(authority.bundle(tmp_path))} if trusted else {}
     with scripted(nothing, authority.issue(name, expired=expired).context()) as api:
         done = lonely.run("keys", "list", environment={"RELAY_URL": named(api.url), **environment})
     assert done.returncode == 1
     said = only_line(done.stderr)
-    assert said.startswith(f"Relay at {named(api.url)} shows a certificate that is not believed (")
-    assert said.endswith(f"): {remedy}")
+    assert named(api.url) in said
+    assert {setting for setting in ("SSL_CERT_FILE", "RELAY_URL") if setting in said} == remedy
+    assert api.calls == []
 
 
 def test_authorities_that_cannot_be_read_are_told_of(lonely: Shell, tmp_path: Path) -> None:
     none = {"RELAY_URL": f"https://{LOOPBACK}:9", "SSL_CERT_FILE": str(tmp_path / "none.pem")}
     done = lonely.run("keys", "list", environment=none)
     assert done.returncode == 2
-    assert only_line(done.stderr).startswith("SSL_CERT_FILE cannot be read (No such file or directory)")
+    assert "SSL_CERT_FILE" in only_line(done.stderr)
+    assert "No such file or directory" in only_line(done.stderr)
 
 
 def test_authorities_are_not_looked_for_without_tls(lonely: Shell, tmp_path: Path) -> None:
@@ -80,4 +82,4 @@ def test_who_speaks_without_tls_to_a_server_of_tls_is_told(lonely: Shell, author
     with scripted(nothing, authority.issue(HERE).context()) as api:
         done = lonely.run("keys", "list", environment={"RELAY_URL": api.url.replace("https:", "http:")})
     assert done.returncode == 1
-    assert only_line(done.stderr).endswith("if it speaks TLS, RELAY_URL begins with https://")
+    assert "https://" in only_line(done.stderr)

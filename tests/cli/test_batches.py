@@ -13,6 +13,7 @@ from relay.settings import read
 from tests.cli.conftest import Shell, on_a_terminal, only_line
 from tests.cli.scripted_api import LOSE_THE_ANSWER, Answer, Call, scripted
 from tests.support.installation import LOOPBACK, free_port
+from tests.support.messages import numbers
 
 
 class DeadLetters:
@@ -84,7 +85,7 @@ def test_more_than_one_call_counts_are_told_as_that_and_not_counted_by_their_lis
             lonely.document("dlq", "redrive", "--dry-run", *words)
             for words in ((), ("--limit", "10200"), ("--limit", "10000"), ("--limit", "7"))
         ]
-        assert "more than 10000 would be discarded" in on_a_terminal(lonely, "dlq", "discard", "--dry-run")
+        assert numbers(on_a_terminal(lonely, "dlq", "discard", "--dry-run")) == [10_000]
     assert [(each["count"], each["more"]) for each in counted] == [
         (10_000, True),
         (10_000, True),
@@ -106,7 +107,7 @@ def test_where_all_die_again_a_run_ends_and_says_so(lonely: Shell) -> None:
         lonely.environment["RELAY_URL"] = api.url
         done = lonely.run("dlq", "redrive")
     assert (done.returncode, len(changes(api.calls))) == (0, 10)
-    assert only_line(done.stderr) == "10000 have died meanwhile; run it again for what was dead before"
+    assert numbers(only_line(done.stderr)) == [10_000]
 
 
 def test_a_limit_beyond_what_one_call_counts_is_kept(lonely: Shell) -> None:
@@ -138,7 +139,8 @@ def test_a_refusal_in_the_middle_tells_how_far_it_came(lonely: Shell) -> None:
         done = lonely.run("dlq", "redrive")
     assert done.returncode == 1
     says = only_line(done.stderr)
-    assert says == "1000 of 1500 are re-driven, then: no (idempotency_key_reused); run it again"
+    assert numbers(says) == [1_000, 1_500]
+    assert "idempotency_key_reused" in says
     assert len(changes(api.calls)) == 2
 
 
@@ -173,7 +175,7 @@ def test_a_person_sees_how_far_it_is(lonely: Shell) -> None:
         lonely.environment["RELAY_URL"] = api.url
         shown = on_a_terminal(lonely, "dlq", "redrive", "--yes")
     assert "1000/2500" in shown
-    assert "2500 re-driven" in shown
+    assert numbers(shown.splitlines()[-1])[-1] == 2_500
 
 
 @pytest.mark.parametrize("what", ["redrive", "discard"])

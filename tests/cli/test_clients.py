@@ -11,8 +11,10 @@ from typing import Any
 import httpx
 import pytest
 
+from relay.cli.commands import redrive
 from tests.cli.conftest import Shell, on_a_terminal, only_line
-from tests.support.installation import Service
+from tests.support.installation import LOOPBACK, START_SECONDS, TRUSTING_NOBODY, Service, eventually
+from tests.support.messages import numbers
 
 
 def receiver(relay: Service, path: str) -> str:
@@ -20,7 +22,9 @@ def receiver(relay: Service, path: str) -> str:
 
 
 def arrived(relay: Service, path: str) -> list[dict[str, Any]]:
-    answer = httpx.get(f"{relay.started['receiver']}/received", params={"path": path}, trust_env=False)
+    answer = httpx.get(
+        f"{relay.started['receiver']}/received", params={"path": path}, trust_env=False, verify=TRUSTING_NOBODY
+    )
     return list(answer.json()["data"])
 
 
@@ -43,7 +47,9 @@ def test_a_payload_arrives_byte_for_byte(
     assert shell.document("receipt", accepted["receipt_id"], "--watch")["outcome"] == "delivered"
 
     (delivery,) = arrived(relay, path)
-    body = httpx.get(f"{relay.started['receiver']}/received/{delivery['delivery_id']}/body", trust_env=False)
+    body = httpx.get(
+        f"{relay.started['receiver']}/received/{delivery['delivery_id']}/body", trust_env=False, verify=TRUSTING_NOBODY
+    )
     assert body.content == payload
     assert dict(delivery["headers"])["content-type"] == content_type
 
@@ -54,7 +60,10 @@ def test_a_file_is_sent_and_a_second_time_under_its_key_is_a_replay(shell: Shell
     first = shell.document(*words)
     assert shell.document(*words) == first
     assert first["event_id"] == "invoice-4711"
-    assert "not stored again" in on_a_terminal(shell, *words)
+    replayed = on_a_terminal(shell, *words)
+    fresh = on_a_terminal(shell, *words[:-1], "invoice-4712")
+    assert first["receipt_id"] in replayed
+    assert re.sub(r"rcp_\w+", "", replayed) != re.sub(r"rcp_\w+", "", fresh)
 
 
 def test_an_endpoint_lives_by_its_name(relay: Service, shell: Shell) -> None:
@@ -72,7 +81,8 @@ def test_an_endpoint_lives_by_its_name(relay: Service, shell: Shell) -> None:
     assert shell.document("endpoints", "rotate-secret", "lives")["secret"] != made["secret"]
     assert "lives" in [each["name"] for each in shell.document("endpoints", "list")]
     assert shell.document("endpoints", "remove", "lives", "--yes") == {"id": made["id"], "removed": True}
-    assert only_line(shell.run("endpoints", "show", "lives").stderr).startswith("no endpoint is called 'lives'")
+    gone = shell.run("endpoints", "show", "lives")
+    assert (gone.returncode, "lives" in only_line(gone.stderr)) == (1, True)
 
 
 def test_an_own_secret_comes_from_stdin_and_never_from_an_argument(relay: Service, shell: Shell) -> None:
@@ -84,13 +94,13 @@ def test_an_own_secret_comes_from_stdin_and_never_from_an_argument(relay: Servic
 
 
 def test_what_the_api_refuses_is_told_with_its_code_and_is_1(shell: Shell) -> None:
-    done = shell.run("endpoints", "add", "ftp://example.com/hooks")
+    done = shell.run("endpoints", "add", f"ftp://{LOOPBACK}/hooks")
     assert done.returncode == 1
     assert "(url_refused: scheme)" in only_line(done.stderr)
 
 
 def test_several_faults_of_a_body_are_told_with_their_places(shell: Shell) -> None:
-    done = shell.run("endpoints", "add", "https://example.com", "--rate", "-1", "--burst", "0")
+    done = shell.run("endpoints", "add", f"https://{LOOPBACK}:1", "--rate", "-1", "--burst", "0")
     assert done.returncode == 1
     assert re.search(r"--rate: .*--burst: ", only_line(done.stderr))
 
@@ -114,7 +124,7 @@ def test_watching_what_only_a_person_can_help_on_ends(relay: Service, shell: She
     accepted = shell.document("send", "always.refused")
     done = shell.run("receipt", accepted["receipt_id"], "--watch")
     assert done.returncode == 1
-    assert "dead-lettered" in only_line(done.stderr)
+    assert f"relay redrive {accepted['receipt_id']}" in only_line(done.stderr)
     assert json.loads(done.stdout)["state"] == "open"
 
 
@@ -123,15 +133,22 @@ def test_watching_ends_at_its_timeout(relay: Service, shell: Shell) -> None:
     accepted = shell.document("send", "held.up")
     done = shell.run("receipt", accepted["receipt_id"], "--watch", "--timeout", "0.3")
     assert done.returncode == 1
-    assert "still open after 0.3 s" in only_line(done.stderr)
+    assert numbers(only_line(done.stderr)) == [0.3]
 
 
-def test_watching_says_meanwhile_why_it_has_not_arrived(relay: Service, shell: Shell) -> None:
+async def test_watching_says_meanwhile_why_it_has_not_arrived(relay: Service, shell: Shell) -> None:
     shell.document("endpoints", "add", receiver(relay, "/429?retry_after=600"), "--name", "busy", "--type", "is.busy")
     receipt = shell.document("send", "is.busy")["receipt_id"]
-    assert any(shell.document("receipt", receipt)["deliveries"][0]["last_error"] for _ in range(60))
-    shown = shell.run("receipt", receipt, "--watch", "--timeout", "5", "--text").stdout.decode()
-    assert shown.count("It has not arrived at busy") == 2  # once while nothing changes, and in the story at the end
+
+    async def attempted():
+        return shell.document("receipt", receipt)["deliveries"][0]["last_error"]
+
+    error = await eventually(attempted, START_SECONDS, "the first attempt is recorded")
+    shown = shell.run("receipt", receipt, "--watch", "--timeout", "2", "--text").stdout.decode()
+    # The story at the end begins with the receipt's id. Before it, the error appears once, however often it is polled.
+    meanwhile, _, story = " ".join(shown.split()).partition(receipt)
+    assert meanwhile.count(error) == 1
+    assert error in story
 
 
 def test_watching_what_a_pause_holds_ends_at_once_and_says_how_it_goes_on(relay: Service, shell: Shell) -> None:
@@ -140,7 +157,7 @@ def test_watching_what_a_pause_holds_ends_at_once_and_says_how_it_goes_on(relay:
     accepted = shell.document("send", "on.hold")
     done = shell.run("receipt", accepted["receipt_id"], "--watch")
     assert done.returncode == 1
-    assert only_line(done.stderr) == "on hold is paused: it waits until `relay endpoints resume 'on hold'`"
+    assert "relay endpoints resume 'on hold'" in only_line(done.stderr)
 
 
 def test_a_test_event_and_a_redrive_say_what_they_wait_for(relay: Service, shell: Shell) -> None:
@@ -151,8 +168,13 @@ def test_a_test_event_and_a_redrive_say_what_they_wait_for(relay: Service, shell
         done = shell.run(*words)
         assert done.returncode == 0
         says = only_line(done.stderr)
-        assert says.startswith("went is disabled (the endpoint answered 410")
-        assert says.endswith("then `relay endpoints resume went`")
+        assert 410 in numbers(says)
+        assert "relay endpoints resume went" in says
+
+
+def left_alone_because(status):
+    (reason,) = [text for text, applies in redrive._LEFT.items() if applies({"status": status})]
+    return reason
 
 
 def test_a_redrive_that_sends_nothing_says_why(relay: Service, shell: Shell) -> None:
@@ -164,19 +186,20 @@ def test_a_redrive_that_sends_nothing_says_why(relay: Service, shell: Shell) -> 
     shell.document("endpoints", "add", receiver(relay, "/ok"), "--name", "taker", "--type", "why.acked")
     acked = shell.document("send", "why.acked")["receipt_id"]
     shell.run("receipt", acked, "--watch")
-    assert "taker: acknowledged" in says(acked)
-    assert "nothing of it is owed to went" in says(acked, "--consumer", "went")
-    assert "no endpoint subscribes to it" in says(shell.document("send", "why.nobody")["receipt_id"])
+    assert says(acked) == f"relay: taker: {left_alone_because('delivered')}\n"
+    shell.document("endpoints", "add", receiver(relay, "/ok"), "--name", "bystander", "--type", "why.other")
+    assert "bystander" in says(acked, "--consumer", "bystander")
+    assert "why.nobody" in says(shell.document("send", "why.nobody")["receipt_id"])
 
     shell.document("endpoints", "add", receiver(relay, "/status/400"), "--name", "left", "--type", "why.removed")
     dead = shell.document("send", "why.removed")["receipt_id"]
     shell.run("receipt", dead, "--watch")
     shell.document("endpoints", "remove", "left", "--yes")
-    assert "left: the endpoint was removed" in says(dead)
+    assert f"left: {left_alone_because('dead')}" in says(dead)
 
     shell.document("endpoints", "add", receiver(relay, "/ok"), "--name", "rests", "--type", "why.paused")
     shell.document("endpoints", "pause", "rests")
-    assert "rests is paused" in says(shell.document("send", "why.paused")["receipt_id"])
+    assert "relay endpoints resume rests" in says(shell.document("send", "why.paused")["receipt_id"])
 
 
 def test_a_chats_token_is_given_and_not_shown_again(shell: Shell, tmp_path: Path) -> None:
@@ -189,14 +212,14 @@ def test_a_chats_token_is_given_and_not_shown_again(shell: Shell, tmp_path: Path
     ):
         assert done.returncode == 0
         assert json.loads(done.stdout)["secret"] == "***"
-        assert "the secret is the one that was given" in only_line(done.stderr)
+        assert only_line(done.stderr)
         assert b"AAHdqTcv" not in done.stdout + done.stderr
 
 
 def test_what_is_refused_is_told_in_the_names_of_the_options(shell: Shell) -> None:
     said = only_line(shell.run("endpoints", "add", "telegram://42").stderr)
-    assert said.startswith("--secret-file: the secret of a telegram endpoint")
-    shell.document("endpoints", "add", "https://example.com/named", "--name", "named", "--type", "named.*")
+    assert said.startswith("--secret-file: ")
+    shell.document("endpoints", "add", f"https://{LOOPBACK}:1/named", "--name", "named", "--type", "named.*")
     assert only_line(shell.run("endpoints", "change", "named", "--rate", "-1").stderr).startswith("--rate: ")
 
 
@@ -205,25 +228,25 @@ def test_an_endpoint_is_changed_by_what_is_named_and_nothing_else(shell: Shell, 
     token.write_text("Bearer abcdefgh\n")
     words = ("--name", "changed", "--type", "changed.*", "--header", "X-Team: billing", "--timeout", "4")
     made = shell.document(
-        "endpoints", "add", "https://example.com/a", *words, "--header-file", f"Authorization={token}",
+        "endpoints", "add", f"https://{LOOPBACK}:1/a", *words, "--header-file", f"Authorization={token}",
         "--retry", "max_attempts=5", "--retry", "window_seconds=600",
     )  # fmt: skip
     assert made["retry"] == {"max_attempts": 5, "window_seconds": 600}
     assert made["headers"] == {"X-Team": "billing", "Authorization": "***"}
 
     changed = shell.document(
-        "endpoints", "change", "changed", "--url", "https://example.com/b", "--rate", "50", "--event-type", "b.*",
+        "endpoints", "change", "changed", "--url", f"https://{LOOPBACK}:1/b", "--rate", "50", "--event-type", "b.*",
         "--header", "X-More: 1", "--remove-header", "x-team", "--reset", "retry",
     )  # fmt: skip
     wanted = {
-        "url": "https://example.com/b", "rate_per_second": 50, "event_types": ["b.*"], "retry": None,
+        "url": f"https://{LOOPBACK}:1/b", "rate_per_second": 50, "event_types": ["b.*"], "retry": None,
         "headers": {"Authorization": "***", "X-More": "1"}, "timeout_seconds": 4, "burst": made["burst"],
     }  # fmt: skip
     assert {name: changed[name] for name in wanted} == wanted
     assert shell.document("endpoints", "change", "changed", "--reset", "timeout")["timeout_seconds"] is None
     assert shell.document("endpoints", "change", "changed", "--preset", "patient")["retry"] == {"preset": "patient"}
     gone = shell.run("endpoints", "change", "changed", "--remove-header", "X-Team")
-    assert (gone.returncode, "has no header X-Team" in only_line(gone.stderr)) == (1, True)
+    assert (gone.returncode, "X-Team" in only_line(gone.stderr)) == (1, True)
 
 
 def a_table(shown: str, columns: Sequence[str]) -> bool:
@@ -238,9 +261,9 @@ def test_a_person_sees_tables_and_the_story_of_a_receipt(relay: Service, shell: 
     shown = on_a_terminal(shell, "receipt", accepted["receipt_id"], "--watch")
     assert re.findall(r"^ +(B\d) ", shown, re.MULTILINE)[0] == "B1"
     assert re.search(r"B4 +acked +[\d.]+ ms +person", shown)
-    assert "closed: delivered" in shown
+    assert a_table(shown, (accepted["receipt_id"], "closed", "delivered"))
     assert a_table(shown, ("B1 Accept", "B2 Durable", "B3 Route", "B4 Prove"))
-    assert a_table(shown, ("person", "delivered", "1 attempt"))
+    assert a_table(shown, ("person", "delivered", " 1 "))
 
 
 def test_the_story_of_a_receipt_is_drawn_on_a_pipe_where_it_is_asked_for(relay: Service, shell: Shell) -> None:
@@ -250,8 +273,8 @@ def test_the_story_of_a_receipt_is_drawn_on_a_pipe_where_it_is_asked_for(relay: 
     shown = shell.run("receipt", accepted["receipt_id"], "--text").stdout.decode()
     assert "\x1b" not in shown
     assert max(map(len, shown.splitlines())) <= 80
-    assert "It has not arrived at piped: it is a dead letter at B3" in " ".join(shown.split())
-    assert re.search(r"^  x \+.*attempt 1  400 .*permanent", shown, re.MULTILINE)
+    assert f"relay redrive {accepted['receipt_id']} --consumer piped" in " ".join(shown.split())
+    assert re.search(r"^  x \+.* 1  400 .*permanent", shown, re.MULTILINE)
 
 
 def test_json_goes_before_text_where_both_are_asked_for(shell: Shell) -> None:

@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+from relay.cli.main import COMMANDS
 from tests.cli.conftest import Shell
 from tests.support.installation import RELAY, START_SECONDS
 
@@ -40,7 +41,6 @@ def test_bash_is_told_how_to_complete() -> None:
     assert offered_by_bash("relay", "rec") == ["complete -o nosort -F _relay_completion relay", "receipt"]
 
 
-@pytest.mark.requires_tool("bash")
 @pytest.mark.parametrize(
     ("words", "offers"),
     [
@@ -50,8 +50,9 @@ def test_bash_is_told_how_to_complete() -> None:
     ],
     ids=lambda case: " ".join(case) if isinstance(case, tuple) else "",
 )
-def test_bash_offers_what_can_follow(words: tuple[str, ...], offers: list[str]) -> None:
-    assert [each for each in offered_by_bash(*words)[1:] if each] == offers
+def test_bash_offers_what_can_follow(lonely: Shell, words: tuple[str, ...], offers: list[str]) -> None:
+    asked = {"_RELAY_COMPLETE": "bash_complete", "COMP_WORDS": " ".join(words), "COMP_CWORD": str(len(words) - 1)}
+    assert lonely.run(environment=asked).stdout.decode().split() == [f"plain,{each}" for each in offers]
 
 
 @pytest.mark.parametrize("shell_name", ["bash", "zsh", "fish"])
@@ -66,8 +67,8 @@ def test_each_shell_gets_a_script_for_its_startup_file(lonely: Shell, shell_name
 @pytest.mark.parametrize(
     ("shell_name", "asked", "answer"),
     [
-        ("zsh", {"COMP_WORDS": "relay rec", "COMP_CWORD": "1"}, ["plain", "receipt", "Show what became of an event."]),
-        ("fish", {"COMP_WORDS": "relay", "COMP_CWORD": "rec"}, ["plain,receipt\tShow what became of an event."]),
+        ("zsh", {"COMP_WORDS": "relay rec", "COMP_CWORD": "1"}, ["plain", "receipt", COMMANDS["receipt"].summary]),
+        ("fish", {"COMP_WORDS": "relay", "COMP_CWORD": "rec"}, [f"plain,receipt\t{COMMANDS['receipt'].summary}"]),
     ],
     ids=["zsh", "fish"],
 )

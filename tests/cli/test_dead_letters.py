@@ -10,7 +10,8 @@ import pytest
 
 from tests.cli.conftest import Shell, on_a_terminal, only_line
 from tests.cli.test_clients import receiver
-from tests.support.installation import Service
+from tests.support.installation import TRUSTING_NOBODY, Service
+from tests.support.messages import numbers
 
 
 def refuses(relay: Service, shell: Shell, name: str) -> str:
@@ -22,7 +23,9 @@ def refuses(relay: Service, shell: Shell, name: str) -> str:
 def mend(relay: Service, endpoint: str) -> None:
     """Have the endpoint take what it gets."""
     body = {"url": receiver(relay, "/ok/mended")}
-    httpx.patch(f"{relay.url}/v1/endpoints/{endpoint}", json=body, trust_env=False).raise_for_status()
+    httpx.patch(
+        f"{relay.url}/v1/endpoints/{endpoint}", json=body, trust_env=False, verify=TRUSTING_NOBODY
+    ).raise_for_status()
 
 
 def dead(shell: Shell, event_type: str) -> str:
@@ -83,7 +86,7 @@ def test_discarded_letters_are_gone_and_their_receipts_closed(relay: Service, sh
     only = ("--consumer", "given-up")
     done = shell.run("dlq", "discard", *only)
     assert done.returncode == 2
-    assert "There is nobody to ask: add --yes." in only_line(done.stderr)
+    assert "--yes" in only_line(done.stderr)
     assert shell.document("dlq", "discard", *only, "--limit", "1") == {"dry_run": False, "count": 1}
     assert shell.document("dlq", "discard", *only, "--yes") == {"dry_run": False, "count": 1}
     assert shell.document("dlq", "list", *only) == []
@@ -91,18 +94,17 @@ def test_discarded_letters_are_gone_and_their_receipts_closed(relay: Service, sh
     assert "dead, discarded" in on_a_terminal(shell, "receipt", receipts[0])
 
 
-@pytest.mark.parametrize(("what", "asks"), [("redrive", "Re-drive 2 dead"), ("discard", "Discard, for good, 2 dead")])
-def test_a_person_is_asked_before_more_than_one_is_changed(relay: Service, shell: Shell, what: str, asks: str) -> None:
+@pytest.mark.parametrize("what", ["redrive", "discard"])
+def test_a_person_is_asked_before_more_than_one_is_changed(relay: Service, shell: Shell, what: str) -> None:
     name = f"asked-{what}"
     refuses(relay, shell, name)
     for _ in range(2):
         dead(shell, name)
     shown = on_a_terminal(shell, "dlq", what, "--consumer", name, typed=b"n\n")
-    assert f"{asks} letters?" in shown
-    assert "nothing is" in shown
+    assert numbers(shown.partition("[y/N]")[0]) == [2]
     assert len(shell.document("dlq", "list", "--consumer", name)) == 2
     shown = on_a_terminal(shell, "dlq", what, "--consumer", name, typed=b"y\n")
-    assert re.search(r"\b2 (re-driven|discarded)\r?$", shown, re.MULTILINE)
+    assert numbers(shown.partition("[y/N]")[2]) == [2]
 
 
 def test_a_test_event_goes_to_that_endpoint_alone(relay: Service, shell: Shell) -> None:
@@ -118,7 +120,7 @@ def test_a_test_event_goes_to_that_endpoint_alone(relay: Service, shell: Shell) 
 @pytest.mark.parametrize(
     ("words", "says"),
     [
-        (("redrive", "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1", "--consumer", "ledger"), "leave it out"),
+        (("redrive", "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1", "--consumer", "ledger"), "--consumer"),
         (("dlq", "redrive", "--reason", "bored"), "'bored' is not one of 'exhausted'"),
         (("dlq", "discard", "--limit", "0"), "0 is not in the range"),
     ],

@@ -9,8 +9,10 @@ from typing import Any
 
 import pytest
 
+from relay.app.doctor.findings import CHECK_SECONDS
 from tests.cli.conftest import Shell, broken, on_a_terminal
 from tests.support.installation import LOOPBACK, Service, free_port
+from tests.support.messages import numbers
 
 
 @pytest.fixture
@@ -27,17 +29,27 @@ def beside(relay: Service, shell: Shell) -> Shell:
     return shell
 
 
+@pytest.fixture
+def lonely(lonely: Shell, tmp_path: Path) -> Shell:
+    """Commands that examine only this test's directory and ports, never the default ones."""
+    binds = ("RELAY_BIND", "RELAY_METRICS_BIND", "RELAY_TESTKIT_BIND")
+    lonely.environment |= {"RELAY_DATA_DIR": str(tmp_path), **{name: f"{LOOPBACK}:{free_port()}" for name in binds}}
+    return lonely
+
+
 def by_check(document: Any) -> dict[str, str]:
     return {each["check"]: each["level"] for each in document["checks"]}
 
 
 def test_nothing_is_wrong_with_a_relay_that_runs(relay: Service, beside: Shell) -> None:
     beside.document("endpoints", "add", f"{relay.started['receiver']}/ok", "--name", "healthy", "--type", "healthy.*")
-    document = beside.document("doctor", "--endpoint", "healthy")
+    done = beside.run("doctor", "--endpoint", "healthy")
+    document = json.loads(done.stdout)
     levels = by_check(document)
-    assert document["ok"] is True
+    assert (document["ok"], done.returncode) == ((False, 1) if levels["disk"] == "fault" else (True, 0))
     assert {"gateway", "database", "dispatcher", "keys", "schema", "disk", "endpoint healthy"} <= set(levels)
-    assert set(levels.values()) == {"ok"}
+    # Free disk space depends on the machine.
+    assert {level for check, level in levels.items() if check != "disk"} == {"ok"}
 
 
 def test_a_shell_without_the_settings_of_the_relay_that_runs_is_told_so_once(relay: Service, beside: Shell) -> None:
@@ -60,19 +72,13 @@ def test_a_shell_without_the_settings_of_the_relay_that_runs_is_told_so_once(rel
 
 
 def test_a_fault_is_1_and_a_person_sees_a_line_for_each_check(lonely: Shell, tmp_path: Path) -> None:
-    lonely.environment |= {
-        "RELAY_DATA_DIR": str(tmp_path),
-        "RELAY_BIND": f"{LOOPBACK}:{free_port()}",
-        "RELAY_METRICS_BIND": f"{LOOPBACK}:{free_port()}",
-        "RELAY_TESTKIT_BIND": f"{LOOPBACK}:{free_port()}",
-    }
     done = lonely.run("doctor")
     assert (done.returncode, done.stderr) == (1, b"")
     document = json.loads(done.stdout)
     assert document["ok"] is False
     lines = on_a_terminal(lonely, "doctor").splitlines()
     assert [line.split()[0] for line in lines] == [each["level"] for each in document["checks"]]
-    assert [line for line in lines if "start it with `relay up`" in line]
+    assert [line for line in lines if "`relay up`" in line]
     assert list(tmp_path.iterdir()) == []
 
 
@@ -80,29 +86,28 @@ def test_a_check_that_hangs_for_ever_is_told_and_not_waited_for(lonely: Shell, t
     never_written = tmp_path / "certificate.pem"
     os.mkfifo(never_written)
     lonely.environment |= {
-        "RELAY_DATA_DIR": str(tmp_path),
         "RELAY_TLS_CERT": str(never_written),
         "RELAY_TLS_KEY": str(never_written),
     }
-    done = lonely.run("doctor")
+    done = lonely.spawn("doctor")
     assert (done.returncode, done.stderr) == (1, b"")
     texts = {each["check"]: each["text"] for each in json.loads(done.stdout)["checks"]}
-    assert texts["certificate"].startswith("no answer within 5 s")
-    assert "file system hangs" in texts["certificate"]
+    assert by_check(json.loads(done.stdout))["certificate"] == "fault"
+    assert numbers(texts["certificate"]) == [CHECK_SECONDS]
 
 
 def test_faults_of_the_settings_are_found_too(lonely: Shell) -> None:
     done = lonely.run("doctor", environment={"RELAY_BINDD": "x", "RELAY_WORKERS": "many"})
     assert done.returncode == 1
-    texts = [each["text"] for each in json.loads(done.stdout)["checks"]]
-    assert texts[0] == "RELAY_BINDD is no setting: did you mean RELAY_BIND?"
-    assert texts[-1] == "nothing else can be looked at before these are mended"
+    checks = json.loads(done.stdout)["checks"]
+    assert {(each["check"], each["level"]) for each in checks} == {("settings", "fault")}
+    assert ("RELAY_BINDD" in checks[0]["text"], "RELAY_WORKERS" in checks[1]["text"]) == (True, True)
 
 
 def test_a_library_that_cannot_be_imported_is_a_finding_beside_the_others(lonely: Shell, tmp_path: Path) -> None:
     """As on Debian 12, whose Python lets the broker's client want a library that no later one needs."""
     broken("redis", tmp_path)
-    done = lonely.run(
+    done = lonely.spawn(
         "doctor", environment={"PYTHONPATH": str(tmp_path), "RELAY_BROKER_URL": f"redis://{LOOPBACK}:{free_port()}"}
     )
     assert (done.returncode, done.stderr) == (1, b"")

@@ -16,9 +16,15 @@ import pytest
 
 from relay.cli.main import COMMANDS
 from tests.cli.conftest import EXAMPLE_KEY, Shell, broken, only_line
+from tests.cli.scripted_api import scripted
 from tests.support.installation import LOOPBACK, free_port
+from tests.support.messages import numbers
 
 HEAVY = {"asyncio", "asyncpg", "fastapi", "httpx", "pycurl", "rich", "starlette", "uvicorn", "relay.app", "relay.store"}
+
+
+def slow(command):
+    return pytest.param(command, marks=pytest.mark.slow)
 
 
 def test_the_help_and_its_list_load_no_command_and_no_room() -> None:
@@ -33,9 +39,10 @@ def test_a_library_that_cannot_be_imported_is_one_line_with_what_to_do(
     lonely: Shell, tmp_path: Path, command: str, library: str
 ) -> None:
     broken(library, tmp_path)
-    done = lonely.run(*command.split(), environment={"PYTHONPATH": str(tmp_path)})
+    done = lonely.spawn(*command.split(), environment={"PYTHONPATH": str(tmp_path)})
     assert done.returncode == 1
-    assert "(No module named 'missing_part'): install requirements.lock into" in only_line(done.stderr)
+    assert "No module named 'missing_part'" in only_line(done.stderr)
+    assert "requirements.lock" in only_line(done.stderr)
 
 
 @pytest.mark.parametrize(
@@ -44,7 +51,7 @@ def test_a_library_that_cannot_be_imported_is_one_line_with_what_to_do(
 def test_an_argument_that_is_no_text_is_a_wrong_usage(lonely: Shell, words: tuple[bytes, ...]) -> None:
     done = lonely.run(*map(os.fsdecode, words))
     assert done.returncode == 2
-    assert "is no text here" in only_line(done.stderr)
+    assert ascii(os.fsdecode(words[-1])) in only_line(done.stderr)
 
 
 @pytest.mark.parametrize("words", [(), ("endpoints",)], ids=["relay", "relay endpoints"])
@@ -57,24 +64,24 @@ def test_without_a_command_the_help_is_shown_as_a_wrong_usage(lonely: Shell, wor
 @pytest.mark.parametrize(
     ("words", "says"),
     [
-        (("sned",), r"No such command 'sned'.* See `relay --help`\.$"),
-        (("version",), r"it is `relay --version`\. See `relay --help`\.$"),
-        (("recept",), r"Did you mean 'receipt'\? See `relay --help`\.$"),
+        (("sned",), r"'sned'.*`relay --help`"),
+        (("version",), r"`relay --version`.*`relay --help`"),
+        (("recept",), r"Did you mean 'receipt'\?.*`relay --help`"),
         (("endpoints", "lst"), r"Did you mean 'list'\?"),
-        (("send", "a.b", "-", "nope"), r"Got unexpected extra argument \(nope\)\. See `relay send --help`\.$"),
-        (("send",), r"Missing argument 'TYPE'\. See `relay send --help`\.$"),
-        (("up", "--workers", "0"), r"Invalid value for '--workers': 0 is not in the range.* See `relay up --help`\.$"),
-        (("up", "--demo"), r"add --dev\. See `relay up --help`\.$"),
-        (("send", "a.b", "no-such-file"), r"no-such-file cannot be read: No such file or directory\."),
-        (("endpoints", "add", "https://a.example", "--header", "x"), r"'x' is not of the form NAME:VALUE\."),
-        (("endpoints", "change", "ep_1"), r"Nothing to change: name what"),
-        (("endpoints", "change", "ep_1", "--timeout", "5", "--reset", "timeout"), r"leave one of them out"),
-        (("endpoints", "change", "ep_1", "--retry", "attempts=5"), r"'attempts' is none of max_attempts"),
-        (("endpoints", "change", "ep_1", "--retry", "max_attempts=few"), r"'few' is no number for max_attempts"),
-        (("endpoints", "add", "https://a.example", "--header-file", "X=/nowhere/at/all"), r"cannot be read"),
-        (("endpoints", "add", "https://a.example", "--header-file", "X=-", "--secret-file", "-"), r"Only one value"),
-        (("endpoints", "remove", "ep_1"), r"There is nobody to ask: add --yes\."),
-        (("send", "naïve"), r"visible ASCII"),
+        (("send", "a.b", "-", "nope"), r"\(nope\).*`relay send --help`"),
+        (("send",), r"TYPE.*`relay send --help`"),
+        (("up", "--workers", "0"), r"'--workers': 0 .*`relay up --help`"),
+        (("up", "--demo"), r"--dev.*`relay up --help`"),
+        (("send", "a.b", "no-such-file"), r"no-such-file.*No such file or directory"),
+        (("endpoints", "add", "https://a.example", "--header", "x"), r"NAME:VALUE"),
+        (("endpoints", "change", "ep_1"), r"`relay endpoints change --help`"),
+        (("endpoints", "change", "ep_1", "--timeout", "5", "--reset", "timeout"), r"--reset timeout"),
+        (("endpoints", "change", "ep_1", "--retry", "attempts=5"), r"'attempts'.*max_attempts"),
+        (("endpoints", "change", "ep_1", "--retry", "max_attempts=few"), r"'few'"),
+        (("endpoints", "add", "https://a.example", "--header-file", "X=/nowhere/at/all"), r"/nowhere/at/all"),
+        (("endpoints", "add", "https://a.example", "--header-file", "X=-", "--secret-file", "-"), r"stdin"),
+        (("endpoints", "remove", "ep_1"), r"--yes"),
+        (("send", "naïve"), r"ASCII"),
     ],
     ids=lambda case: " ".join(case) if isinstance(case, tuple) else "",
 )
@@ -89,45 +96,51 @@ def test_a_wrong_usage_is_one_line_and_2(lonely: Shell, words: tuple[str, ...], 
 def test_all_faults_of_the_settings_are_told_at_once_by_every_command(lonely: Shell, command: str) -> None:
     done = lonely.run(*command.split(), environment={"RELAY_BINDD": "x", "RELAY_WORKERS": "many"})
     assert done.returncode == 2
-    assert done.stderr.decode().splitlines() == [
-        "relay: RELAY_BINDD is no setting: did you mean RELAY_BIND?",
-        "relay: RELAY_WORKERS is 'many': it must be a whole number from 1 to 64",
-    ]
+    unknown, invalid = done.stderr.decode().splitlines()
+    assert set(re.findall(r"RELAY_\w+", unknown)) == {"RELAY_BINDD", "RELAY_BIND"}
+    assert ("RELAY_WORKERS" in invalid, "many" in invalid) == (True, True)
 
 
 @pytest.mark.parametrize(
     "url",
     [
-        "redis://cache/abc",
-        "redis://cache/0/1",
-        "redis://cache?sream=x",
-        "redis://cache:0",
-        "redis+sentinel://cache",
-        "rediss://cache?ssl_ca_certs=/nowhere.pem",
-        "rediss://cache?ssl_ca_certs=/etc/hostname",
-        "redis://default:9021?hunter2@cache",
+        "redis://127.0.0.1/abc",
+        "redis://127.0.0.1/0/1",
+        "redis://127.0.0.1?sream=x",
+        "redis://127.0.0.1:0",
+        "redis+sentinel://127.0.0.1",
+        "rediss://127.0.0.1?ssl_ca_certs=/nowhere.pem",
+        "rediss://127.0.0.1?ssl_ca_certs=/etc/hostname",
+        "redis://default:9021?hunter2@127.0.0.1",
     ],
 )
 def test_a_brokers_url_that_a_dispatcher_refuses_is_found_before_it_starts(lonely: Shell, url: str) -> None:
-    told = [lonely.run(command, environment={"RELAY_BROKER_URL": url}) for command in ("config", "dispatcher")]
+    done = lonely.run("config", environment={"RELAY_BROKER_URL": url})
+    assert (done.returncode, b"hunter2" in done.stderr + done.stdout) == (2, False)
+    assert "RELAY_BROKER_URL" in only_line(done.stderr)
+
+
+def test_the_dispatcher_rejects_a_broker_url_with_the_same_error_as_config(lonely: Shell) -> None:
+    environment = {"RELAY_BROKER_URL": f"redis://:hunter2@{LOOPBACK}:1/abc"}
+    told = [lonely.run("config", environment=environment), lonely.spawn("dispatcher", environment=environment)]
     assert [(done.returncode, b"hunter2" in done.stderr + done.stdout) for done in told] == [(2, False)] * 2
     assert told[0].stderr == told[1].stderr
-    assert only_line(told[0].stderr).startswith("RELAY_BROKER_URL ")
 
 
-@pytest.mark.parametrize("command", ["gateway", "dispatcher", "migrate", "up"])
+@pytest.mark.parametrize("command", ["gateway", "migrate", slow("dispatcher"), slow("up")])
 def test_an_outside_database_without_keys_is_a_wrong_usage(lonely: Shell, command: str) -> None:
     settings = {
         "DATABASE_URL": f"postgresql://relay@{LOOPBACK}:1/relay",
         "RELAY_BIND": f"{LOOPBACK}:0",
         "RELAY_METRICS_BIND": f"{LOOPBACK}:0",
     }
-    done = lonely.run(command, environment=settings)
+    done = (lonely.run if command == "migrate" else lonely.spawn)(command, environment=settings)
     assert done.returncode == 2
-    assert only_line(done.stderr).startswith("RELAY_SECRET_KEYS is required with DATABASE_URL: `relay secret-key`")
+    assert "RELAY_SECRET_KEYS" in only_line(done.stderr)
+    assert "relay secret-key" in only_line(done.stderr)
 
 
-@pytest.mark.parametrize("command", ["gateway", "dispatcher", "migrate", "up"])
+@pytest.mark.parametrize("command", ["up", "migrate", slow("gateway"), slow("dispatcher")])
 def test_a_database_that_is_away_is_told_without_its_password(lonely: Shell, command: str) -> None:
     settings = {
         "DATABASE_URL": f"postgresql://relay:hunter2@{LOOPBACK}:1/relay",
@@ -135,15 +148,17 @@ def test_a_database_that_is_away_is_told_without_its_password(lonely: Shell, com
         "RELAY_BIND": f"{LOOPBACK}:0",
         "RELAY_METRICS_BIND": f"{LOOPBACK}:0",
     }
-    done = lonely.run(command, environment=settings)
+    done = (lonely.run if command == "migrate" else lonely.spawn)(command, environment=settings)
     assert done.returncode == 1
-    assert "check that the server runs and that DATABASE_URL names it" in only_line(done.stderr)
+    assert "DATABASE_URL" in only_line(done.stderr)
     assert b"hunter2" not in done.stderr + done.stdout
 
 
-@pytest.mark.parametrize("command", ["gateway", "dispatcher", "migrate"])
+@pytest.mark.parametrize("command", ["dispatcher", "migrate", slow("gateway")])
 def test_without_any_database_the_ways_to_one_are_named(lonely: Shell, command: str, tmp_path: Path) -> None:
-    done = lonely.run(command, environment={"RELAY_DATA_DIR": str(tmp_path)})
+    done = (lonely.run if command == "migrate" else lonely.spawn)(
+        command, environment={"RELAY_DATA_DIR": str(tmp_path)}
+    )
     assert done.returncode == 1
     assert re.search(r"`relay up`.*RELAY_DATA_DIR", only_line(done.stderr))
     assert list(tmp_path.iterdir()) == []
@@ -153,9 +168,9 @@ def test_the_url_of_no_broker_is_refused_at_the_start_and_its_password_is_not_to
     lonely: Shell, tmp_path: Path
 ) -> None:
     url = "redis+sentinel://:hunter2@127.0.0.1"
-    done = lonely.run("up", environment={"RELAY_BROKER_URL": url, "RELAY_DATA_DIR": str(tmp_path / "data")})
+    done = lonely.spawn("up", environment={"RELAY_BROKER_URL": url, "RELAY_DATA_DIR": str(tmp_path / "data")})
     assert done.returncode == 2
-    assert "RELAY_BROKER_URL cannot be used: a Sentinel url ends in" in only_line(done.stderr)
+    assert "RELAY_BROKER_URL" in only_line(done.stderr)
     assert b"hunter2" not in done.stderr
     assert list(tmp_path.iterdir()) == []
 
@@ -163,19 +178,28 @@ def test_the_url_of_no_broker_is_refused_at_the_start_and_its_password_is_not_to
 def test_a_relay_that_is_not_there_is_told_with_the_remedy(lonely: Shell) -> None:
     done = lonely.run("endpoints", "list")
     assert done.returncode == 1
-    assert re.search(r"cannot be reached \(.*refused\): start it with `relay up`", only_line(done.stderr))
+    assert re.search(r"Connection refused.*`relay up`", only_line(done.stderr))
+
+
+def no_endpoints(_):
+    return 200, {"data": [], "next_cursor": None}
 
 
 def test_a_proxy_of_the_environment_is_not_asked_for_a_relay_on_this_machine(lonely: Shell) -> None:
-    done = lonely.run("endpoints", "list", environment={"HTTP_PROXY": "http://proxy.invalid:3128"})
-    assert "refused" in only_line(done.stderr)
+    with scripted(no_endpoints) as proxy, scripted(no_endpoints) as api:
+        done = lonely.run("endpoints", "list", environment={"HTTP_PROXY": proxy.url, "RELAY_URL": api.url})
+    assert (done.returncode, len(api.calls), proxy.calls) == (0, 1, [])
 
 
 def test_a_proxy_of_the_environment_is_asked_for_a_relay_elsewhere(lonely: Shell) -> None:
-    proxy = f"http://{LOOPBACK}:{free_port()}"
-    done = lonely.run("endpoints", "list", environment={"HTTP_PROXY": proxy, "RELAY_URL": "http://relay.invalid"})
-    assert done.returncode == 1
-    assert re.search(r"Relay at http://relay\.invalid cannot be reached \(.*refused\)", only_line(done.stderr))
+    # The command takes this spelling of 127.0.0.1 for another host. Even without the proxy, nothing leaves loopback.
+    elsewhere = f"http://127.1:{free_port()}"
+    with scripted(no_endpoints) as proxy:
+        done = lonely.run("endpoints", "list", environment={"HTTP_PROXY": proxy.url, "RELAY_URL": elsewhere})
+    assert done.returncode == 0
+    assert [call.path.partition("?")[0] for call in proxy.calls] == [f"{elsewhere}/v1/endpoints"]
+    unreachable = lonely.run("endpoints", "list", environment={"RELAY_URL": elsewhere})
+    assert (unreachable.returncode, "relay up" in only_line(unreachable.stderr)) == (1, False)
 
 
 class Stranger(BaseHTTPRequestHandler):
@@ -189,7 +213,7 @@ class Stranger(BaseHTTPRequestHandler):
         self.send_header("content-type", "text/html")
         self.send_header("content-length", str(len(body)))
         if self.status == 302:
-            self.send_header("location", "http://elsewhere.invalid/")
+            self.send_header("location", f"http://{LOOPBACK}:1/")
         self.end_headers()
         self.wfile.write(body)
 
@@ -201,7 +225,7 @@ class Stranger(BaseHTTPRequestHandler):
 def stranger(status: int) -> Iterator[str]:
     handler = type("Answering", (Stranger,), {"status": status})
     with HTTPServer((LOOPBACK, 0), handler) as server:
-        Thread(target=server.serve_forever, daemon=True).start()
+        Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True).start()
         yield f"http://{LOOPBACK}:{server.server_port}"
         server.shutdown()
 
@@ -211,7 +235,8 @@ def test_a_server_that_is_no_relay_is_recognised(lonely: Shell, status: int) -> 
     with stranger(status) as url:
         done = lonely.run("receipt", "rcp_1", environment={"RELAY_URL": url})
     assert done.returncode == 1
-    assert re.search(rf"answered {status} .*is RELAY_URL a Relay\?$", only_line(done.stderr))
+    assert status in numbers(only_line(done.stderr))
+    assert "RELAY_URL" in only_line(done.stderr)
 
 
 def test_a_key_with_odd_characters_is_a_wrong_usage(lonely: Shell) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from math import inf
 
 import pytest
@@ -9,6 +10,7 @@ from rich.console import Console
 
 from relay.cli.overview import MOST_CONSUMERS, Overview, Source, overview, shown
 from relay.metrics.reading import NotMetrics, quantile, read
+from tests.support.messages import numbers
 
 ODD = "\x1b[2J\x9b31m\u202egnp"
 
@@ -121,7 +123,7 @@ def test_what_a_process_knows_that_is_away_is_a_dash_and_its_absence_is_told() -
     gone.away("Connection refused")
     now = seen(source(gateway(100), gateway(300)), gone)
     assert (now.accepted_per_second, now.delivered_per_second, now.depth, now.dead_letters) == (100.0, None, None, None)
-    assert "http://127.0.0.1:9091 is away: Connection refused" in " ".join(text(now).split())
+    assert re.search(r"http://127.0.0.1:9091.*Connection refused", " ".join(text(now).split()))
 
 
 def test_a_process_that_came_back_has_rates_after_its_second_answer_and_no_dead_letter_is_missed() -> None:
@@ -138,11 +140,11 @@ def test_of_many_consumers_some_have_a_line_and_the_rest_is_counted() -> None:
     letters = "\n".join(f'dlq_depth{{consumer="c{number}"}} 1.0' for number in range(1000))
     shown_now = text(seen(source(f"# TYPE dlq_depth gauge\n{letters}\n")))
     assert len(shown_now.splitlines()) < 30
-    assert f"and {1000 - MOST_CONSUMERS} more consumers: relay dlq list" in shown_now
+    (rest,) = [line for line in shown_now.splitlines() if "relay dlq list" in line]
+    assert numbers(rest) == [1000 - MOST_CONSUMERS]
 
 
 def test_a_name_cannot_steer_the_terminal() -> None:
-    """C174, of the cases of the command line: what came from elsewhere is shown and never steers."""
     shown_now = text(seen(source(dispatcher(dead=1, opened=1, name=ODD))))
     assert all(character.isprintable() or character == "\n" for character in shown_now)
 
@@ -156,7 +158,8 @@ def test_no_line_is_wider_than_the_terminal(width: int) -> None:
 def test_above_every_bound_is_told_and_is_no_number_for_a_program() -> None:
     nothing = overview([])
     above = Overview(**{**vars(nothing), "delivery_p99_seconds": inf})
-    assert "longer than it is measured" in text(above)
+    assert text(above) != text(nothing)
+    assert not re.search(r"\binf\b", text(above))
     assert above.document()["delivery_p99_seconds"] is None
 
 

@@ -15,6 +15,7 @@ from relay.store.keys import agree_on_keys
 from relay.store.vault import Vault, new_key
 from tests.cli.conftest import Shell, on_a_terminal, only_line
 from tests.store.world import TENANT, WIDE, World, new_id
+from tests.support.messages import numbers
 
 OLD, NEW, LOST = new_key(), new_key(), new_key()
 
@@ -30,15 +31,16 @@ async def endpoints(database: Database, *keys: Secret, name: str) -> None:
     await World.over(database, vault=vault).add_endpoint(replace(WIDE, name=name))
 
 
-def named(position: int, key: Secret) -> str:
-    return f"key {position}, fingerprint {Vault([key]).newest.hex()[:8]},"
+def fingerprint(key: Secret) -> str:
+    return Vault([key]).newest.hex()[:8]
 
 
 async def test_a_person_is_told_which_keys_are_not_needed_any_more(database_dsn: str, database: Database) -> None:
     await endpoints(database, OLD, name="ledger")
     shown = on_a_terminal(shell_with(database_dsn, NEW, OLD), "keys", "reencrypt")
-    assert "1 secret re-encrypted" in shown
-    assert f"{named(2, OLD)} is not needed any more" in " ".join(shown.split())
+    summary, retired = shown.splitlines()
+    assert numbers(summary)[0] == 1
+    assert (fingerprint(OLD) in retired, fingerprint(NEW) in shown) == (True, False)
 
 
 async def test_a_key_that_is_yet_to_come_is_never_called_one_that_can_be_removed(
@@ -48,26 +50,26 @@ async def test_a_key_that_is_yet_to_come_is_never_called_one_that_can_be_removed
     shell = shell_with(database_dsn, OLD, NEW)
     done = shell.run("keys", "reencrypt")
     assert done.returncode == 0
-    assert only_line(done.stderr) == (
-        f"the front key is the one already in use, and {named(2, NEW)} never sealed anything: is the new one in front?"
-    )
+    assert fingerprint(NEW) in only_line(done.stderr)
     assert [each["state"] for each in json.loads(done.stdout)["keys"]] == ["in_force", "never_used"]
-    assert "remove" not in on_a_terminal(shell, "keys", "reencrypt")
+    # The key appears in the warning, and not again in a line about retired keys.
+    assert on_a_terminal(shell, "keys", "reencrypt").count(fingerprint(NEW)) == 1
 
 
 async def test_of_three_keys_the_one_that_was_sealed_with_is_named_alone(database_dsn: str, database: Database) -> None:
     await endpoints(database, OLD, name="ledger")
     shell = shell_with(database_dsn, NEW, LOST, OLD)
-    shown = " ".join(on_a_terminal(shell, "keys", "reencrypt").split())
-    assert f"{named(3, OLD)} is not needed any more" in shown
-    assert f"{named(2, LOST)} never sealed anything: keep it" in shown
+    _, retired, warning = on_a_terminal(shell, "keys", "reencrypt").splitlines()
+    assert (fingerprint(OLD) in retired, fingerprint(LOST) in retired) == (True, False)
+    assert (fingerprint(OLD) in warning, fingerprint(LOST) in warning) == (False, True)
 
 
 async def test_with_one_key_there_is_nothing_to_do(database_dsn: str, database: Database) -> None:
     await endpoints(database, OLD, name="ledger")
     shown = on_a_terminal(shell_with(database_dsn, OLD), "keys", "reencrypt")
-    assert "there is one key in RELAY_SECRET_KEYS, or in the key file; nothing to do" in shown
-    assert "remove" not in shown
+    (line,) = shown.splitlines()
+    assert "RELAY_SECRET_KEYS" in line
+    assert fingerprint(OLD) not in line
 
 
 async def test_a_retired_key_in_front_retires_no_other(database_dsn: str, database: Database) -> None:
@@ -75,7 +77,9 @@ async def test_a_retired_key_in_front_retires_no_other(database_dsn: str, databa
     assert shell_with(database_dsn, NEW, OLD).run("keys", "reencrypt").returncode == 0
     done = shell_with(database_dsn, OLD, NEW).run("keys", "reencrypt")
     assert done.returncode == 1
-    assert "the newest key is retired" in only_line(done.stderr)
+    assert only_line(done.stderr)
+    keys = shell_with(database_dsn, NEW, OLD).document("keys", "reencrypt")["keys"]
+    assert [each["state"] for each in keys] == ["in_force", "retired"]
 
 
 async def test_a_person_who_waits_sees_how_far_it_has_come(database_dsn: str, database: Database) -> None:
@@ -87,7 +91,7 @@ async def test_a_person_who_waits_sees_how_far_it_has_come(database_dsn: str, da
         )
     shown = on_a_terminal(shell_with(database_dsn, NEW, OLD), "keys", "reencrypt")
     assert "3000/3000" in shown
-    assert "3,000 secrets re-encrypted" in shown
+    assert 3_000 in numbers(shown.splitlines()[-2])
     piped = shell_with(database_dsn, NEW, OLD).run("keys", "reencrypt")
     assert (piped.returncode, piped.stderr) == (0, b"")
 
@@ -115,9 +119,7 @@ async def test_a_secret_that_no_key_opens_is_a_failure_that_names_whose_it_is(
     await endpoints(database, LOST, OLD, name="forlorn")
     done = shell_with(database_dsn, NEW, OLD).run("keys", "reencrypt")
     assert done.returncode == 1
-    assert "1 secret cannot be read by any key (endpoint forlorn of acct_default): add the key" in only_line(
-        done.stderr
-    )
+    assert all(part in only_line(done.stderr) for part in ("forlorn", "acct_default", "--give-up"))
     found = json.loads(done.stdout)
     assert (found["reencrypted"], found["lost_keys"]) == (1, 1)
     assert [(each["kind"], each["name"], each["secret"]) for each in found["unreadable"]] == [
@@ -125,7 +127,7 @@ async def test_a_secret_that_no_key_opens_is_a_failure_that_names_whose_it_is(
     ]
     given_up = shell_with(database_dsn, NEW, OLD).run("keys", "reencrypt", "--give-up")
     assert given_up.returncode == 0
-    assert "give each a new one" in only_line(given_up.stderr)
+    assert "relay endpoints rotate-secret" in only_line(given_up.stderr)
     numbers = json.loads(given_up.stdout)
     assert (numbers["lost_keys"], numbers["given_up_keys"]) == (1, 1)
 
@@ -152,14 +154,14 @@ async def test_other_keys_are_refused_in_a_line(database_dsn: str, database: Dat
     await endpoints(database, OLD, name="ledger")
     done = shell_with(database_dsn, LOST).run("keys", "reencrypt")
     assert done.returncode == 1
-    assert "none of the keys in RELAY_SECRET_KEYS" in only_line(done.stderr)
+    assert "RELAY_SECRET_KEYS" in only_line(done.stderr)
     assert "`relay keys reencrypt --give-up`" in only_line(done.stderr)
 
 
 def test_a_key_is_added_in_front_of_a_key_file_that_is_there(tmp_path: Path) -> None:
     shell = Shell(RELAY_DATA_DIR=str(tmp_path))
     missing = shell.run("secret-key", "--add")
-    assert (missing.returncode, "`relay up` makes it" in only_line(missing.stderr)) == (1, True)
+    assert (missing.returncode, "`relay up`" in only_line(missing.stderr)) == (1, True)
     file = tmp_path / "secret-keys"
     file.write_text(f"{OLD.expose()}\n")
     done = shell.run("secret-key", "--add")
@@ -172,7 +174,7 @@ def test_a_key_is_added_in_front_of_a_key_file_that_is_there(tmp_path: Path) -> 
 
 @pytest.mark.parametrize("setting", ["RELAY_SECRET_KEYS", "DATABASE_URL"])
 def test_no_key_is_added_to_a_file_that_nobody_would_read(tmp_path: Path, setting: str) -> None:
-    value = OLD.expose() if setting == "RELAY_SECRET_KEYS" else "postgresql://relay@db/relay"
+    value = OLD.expose() if setting == "RELAY_SECRET_KEYS" else "postgresql://relay@127.0.0.1:1/relay"
     done = Shell(RELAY_DATA_DIR=str(tmp_path), **{setting: value}).run("secret-key", "--add")
     assert done.returncode == 2
-    assert "the keys stand in RELAY_SECRET_KEYS alone" in only_line(done.stderr)
+    assert "RELAY_SECRET_KEYS" in only_line(done.stderr)

@@ -13,7 +13,8 @@ import pytest
 from relay.cli import batch
 from tests.cli.conftest import Shell, on_a_terminal, only_line
 from tests.cli.scripted_api import Answer, Call, scripted
-from tests.support.installation import Service
+from tests.support.installation import TRUSTING_NOBODY, Service
+from tests.support.messages import numbers
 
 ODD_PAYLOADS = [b'{"n": 1.0, "n": 1e400}', b'"\\ud800"', b"[ 1,2 ]", b"null"]
 
@@ -24,7 +25,7 @@ def event(payload: bytes) -> bytes:
 
 def payloads(relay: Service, results: Any) -> list[bytes]:
     paths = [f"{relay.url}/v1/receipts/{each['receipt_id']}/payload" for each in results]
-    return [httpx.get(path, trust_env=False).content for path in paths]
+    return [httpx.get(path, trust_env=False, verify=TRUSTING_NOBODY).content for path in paths]
 
 
 def test_each_line_of_a_file_is_an_event_byte_for_byte(relay: Service, shell: Shell, tmp_path: Path) -> None:
@@ -42,19 +43,19 @@ def test_a_json_array_is_taken_from_stdin(relay: Service, shell: Shell) -> None:
 def test_one_refused_event_makes_it_1_and_spoils_no_other(shell: Shell) -> None:
     done = shell.run("send", "--batch", "-", stdin=event(b"1") + b'\n{"payload": 2}\n' + event(b"3"))
     assert done.returncode == 1
-    assert re.fullmatch(r"event 2: .*\(type_missing\)", only_line(done.stderr))
+    assert (numbers(only_line(done.stderr))[0], "type_missing" in only_line(done.stderr)) == (2, True)
     assert ["error" in each for each in json.loads(done.stdout)["data"]] == [False, True, False]
 
 
 @pytest.mark.parametrize(
     ("words", "stdin", "says"),
     [
-        (("a.b", "--batch", "-"), b"", r"leave out TYPE"),
-        (("--batch", "-", "--key", "k"), b"", r"leave out TYPE"),
-        (("--batch", "no-such-file"), b"", r"no-such-file cannot be read"),
-        (("--batch", "-"), b'{"type": "a"}\n{]\n', r"Line 2 is no JSON .*: nothing was sent\."),
-        (("--batch", "-"), b"[1, ", r"The file is no JSON array: "),
-        ((), b"", r"Missing argument 'TYPE'\."),
+        (("a.b", "--batch", "-"), b"", r"TYPE"),
+        (("--batch", "-", "--key", "k"), b"", r"TYPE"),
+        (("--batch", "no-such-file"), b"", r"no-such-file"),
+        (("--batch", "-"), b'{"type": "a"}\n{]\n', r"^\D*2\b"),
+        (("--batch", "-"), b"[1, ", r"truncated"),
+        ((), b"", r"TYPE"),
     ],
     ids=["type", "key", "no file", "bad line", "bad array", "nothing"],
 )
@@ -80,9 +81,8 @@ def test_many_events_are_several_requests_in_order(lonely: Shell) -> None:
     assert [each["receipt_id"] for each in sent["data"]] == [f"rcp_{number}" for number in range(2_300)]
 
 
-def test_large_events_are_fewer_in_a_request(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(batch, "MOST_BYTES", 100)
-    requests = batch._requests([b"x" * 60, b"x" * 30, b"x" * 200, b"x"])
+def test_large_events_are_fewer_in_a_request() -> None:
+    requests = batch._requests([b"x" * 60, b"x" * 30, b"x" * 200, b"x"], max_bytes=100)
     assert [[len(each) for each in request] for request in requests] == [[60, 30], [200], [1]]
 
 
@@ -94,7 +94,8 @@ def test_a_failure_halfway_tells_how_far_it_came(lonely: Shell) -> None:
         lonely.environment["RELAY_URL"] = api.url
         done = lonely.run("send", "--batch", "-", stdin=many(1_001))
     assert done.returncode == 1
-    assert only_line(done.stderr) == "of the first 1000 of 1001 events 1000 are accepted, then: later (overloaded)"
+    assert sorted(numbers(only_line(done.stderr))) == [1_000, 1_000, 1_001]
+    assert "overloaded" in only_line(done.stderr)
 
 
 def test_a_person_sees_how_many_were_accepted(lonely: Shell, tmp_path: Path) -> None:
@@ -103,4 +104,4 @@ def test_a_person_sees_how_many_were_accepted(lonely: Shell, tmp_path: Path) -> 
         lonely.environment["RELAY_URL"] = api.url
         shown = on_a_terminal(lonely, "send", "--batch", str(tmp_path / "events.ndjson"))
     assert "1000/2300" in shown
-    assert "2300 accepted, 0 refused" in shown
+    assert numbers(shown.splitlines()[-1])[-2:] == [2_300, 0]

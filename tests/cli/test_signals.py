@@ -13,6 +13,8 @@ from rich.console import Console, Group
 from relay.api.examples import ANSWERS
 from relay.cli.client import Client
 from relay.cli.signals import MOST_CONSUMERS, Signals, follow_signals
+from relay.web.story.signals import COMMIT, NO_ROUTE, NOT_KNOWN_YET, OLDEST, VERDICTS
+from tests.support.messages import numbers
 
 EXAMPLE: Any = ANSWERS["read_signals"]["200"]["application/json"]
 
@@ -38,28 +40,32 @@ def with_inflow(*rows: dict[str, object]) -> object:
 
 
 def test_each_signal_has_its_verdict_its_normal_range_and_its_marks() -> None:
-    assert lines(EXAMPLE)[2:] == [
-        "Commit latency p99 ok 8.2 ms 6.9 ms to 11.8 ms 30 ms 50 ms",
-        "Oldest open receipt ok 42 s up to 86 s 5 min 15 min",
-        "Dead letters, 15 min warning - - 5 20",
-        "ledger warning 7 up to 1 5 20",
-    ]
+    commit, oldest, inflow, ledger = lines(EXAMPLE)[2:]
+    assert commit.startswith(f"{COMMIT} p99 {VERDICTS['normal']} ")
+    assert numbers(commit) == [8.2, 6.9, 11.8, 30, 50]
+    assert oldest.startswith(f"{OLDEST} {VERDICTS['normal']} ")
+    assert numbers(oldest) == [42, 86, 5, 15]
+    assert inflow.endswith(f"{VERDICTS['warn']} - - 5 20")
+    assert ledger.startswith(f"ledger {VERDICTS['warn']} ")
+    assert numbers(ledger) == [7, 1, 5, 20]
 
 
 def test_events_without_a_route_page_from_the_first_on() -> None:
     answer = with_inflow({"consumer": None, "letters": 1200, "normal": None, "verdict": "page"})
-    assert lines(answer)[-1] == "no route page 1,200 not known yet - 1"
+    assert lines(answer)[-1] == f"{NO_ROUTE} {VERDICTS['page']} 1,200 {NOT_KNOWN_YET} - 1"
 
 
 def test_of_many_consumers_one_that_warns_is_shown_and_the_rest_is_counted() -> None:
     quiet: dict[str, object] = {"letters": 2, "verdict": "normal"}
     shown = lines(with_inflow(*[quiet] * MOST_CONSUMERS, {"consumer": "crm", "letters": 1, "reasons": {"refused": 1}}))
-    assert ("crm warning 1 up to 1 1 20" in shown, shown[-1]) == (True, "and 1 more: relay dlq list")
+    assert [numbers(line) for line in shown if line.startswith(f"crm {VERDICTS['warn']} ")] == [[1, 1, 1, 20]]
+    assert (numbers(shown[-1]), "relay dlq list" in shown[-1]) == ([1], True)
 
 
 @pytest.mark.parametrize("answer", [None, [], {"ok": True}])
 def test_an_answer_that_is_no_relays_is_said_to_be_none(answer: object) -> None:
-    assert lines(answer) == ["! no signals: the answer has none: is RELAY_URL a Relay?"]
+    (line,) = lines(answer)
+    assert "RELAY_URL" in line
 
 
 @pytest.mark.parametrize(("status", "again"), [(401, False), (403, False), (503, True)])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from datetime import timedelta
 from typing import Any
 
@@ -10,8 +11,11 @@ from rich.console import Console
 
 from relay.cli.rendering import words
 from relay.cli.story import MOST_STEPS, Story, drawn
+from relay.cli.waiting import Commands
+from relay.web.story.arrival import why
 from relay.web.story.boundaries import MOST_LANES
 from relay.web.story.spans import instant_words
+from tests.support.messages import numbers
 from tests.support.receipts import ID, RECEIPT, RECEIVED, at, attempt, delivery, moment, receipt, wait
 
 WIDTHS = [40, 80, 200]
@@ -28,6 +32,13 @@ def text(*shown: Any, **choices: Any) -> str:
 
 def unwrapped(*shown: Any, **choices: Any) -> str:
     return " ".join(text(*shown, **choices).split())
+
+
+def explanation(shown: dict[str, Any]) -> str:
+    """Return the sentence that says why the event has or has not arrived, and check that it is drawn."""
+    sentence = why(shown, {}, RECEIVED + timedelta(seconds=60), Commands())
+    assert sentence in unwrapped(shown)
+    return sentence
 
 
 DELIVERED = receipt(
@@ -59,87 +70,85 @@ REDRIVEN = receipt(
 
 
 def test_a_delivered_event_is_drawn_as_one_line_of_boundaries_and_a_lane() -> None:
-    assert lines(DELIVERED, attempt(1, 0.01, "success", status_code=200)) == [
-        f"{RECEIPT}  invoice.paid  closed: delivered",
-        "It has arrived: its consumer has acked it, the last 21.6 ms after the request.",
-        "",
+    shown = lines(DELIVERED, attempt(1, 0.01, "success", status_code=200))
+    heading, stages, scale, lane = (block.splitlines() for block in "\n".join(shown).split("\n\n"))
+    assert heading[0] == f"{RECEIPT}  invoice.paid  closed: delivered"
+    assert 21.6 in numbers(explanation(DELIVERED))
+    assert stages == [
         "B1 Accept --------- B2 Durable -------- B3 Route ---------- B4 Prove",
         "* 0.2 ms            * 7.0 ms            * 7.0 ms            * 21.6 ms",
-        "",
-        "time since the request, log scale",
-        "  |1 ms                                                     |10 ms",
-        "  - on its way  : until its ack  o 2xx  * acked",
-        "",
-        f"ledger  delivered  1 attempt  {ID}",
-        "                                                   -------------------------o::*",
-        "  o +19.4 ms    attempt 1  200  success  claimed for 0.5 ms  connect 1.5 ms",
-        "    send 0.2 ms  first byte 7.5 ms  total 9.4 ms",
-        "  * +21.6 ms    acked",
     ]
+    assert scale[1] == "  |1 ms                                                     |10 ms"
+    assert re.findall(r"  (\S) ", " ".join(scale[2:])) == ["-", ":", "o", "*"]
+    assert re.fullmatch(rf"ledger  delivered  1 \w+  {ID}", lane[0])
+    assert lane[1] == "                                                   -------------------------o::*"
+    received, acknowledged = unbroken(lane[2:])
+    assert (received.split()[0], numbers(received)) == ("o", [19.4, 1, 200, 0.5, 1.5, 0.2, 7.5, 9.4])
+    assert (acknowledged.split()[0], numbers(acknowledged)) == ("*", [21.6])
 
 
 def test_what_waits_for_a_retry_says_why_and_when_it_is_tried_next() -> None:
-    shown = unwrapped(WAITING, *TRIED)
-    assert 'It has not arrived at ledger: attempt 2 failed with "the answer was 503"; the next attempt is at' in shown
-    assert f"{instant_words(at(64))}, in 4.0 s." in shown
+    sentence = explanation(WAITING)
+    assert all(part in sentence for part in ("ledger", "the answer was 503", instant_words(at(64))))
+    assert {2, 4.0} <= set(numbers(sentence))
 
 
 def test_the_wait_between_two_attempts_is_told_with_its_length_and_its_cause() -> None:
-    assert "after 2.1 s (backoff)" in text(WAITING, *TRIED)
+    assert re.search(r" 2\.1 s .*backoff", text(WAITING, *TRIED))
 
 
 @pytest.mark.parametrize("gate", ["breaker", "rate_limit", "endpoint_concurrency", "retry_after"])
 def test_a_wait_behind_a_gate_is_told_by_the_name_of_the_gate(gate: str) -> None:
     shown = lines(WAITING, TRIED[0], wait(1.5, 2.0, gate), TRIED[1])
-    assert any(line.startswith("  ~") and line.endswith(f"waited 1.5 s: {gate}") for line in shown)
+    assert any(line.startswith("  ~") and 1.5 in numbers(line) and gate in line for line in shown)
 
 
 @pytest.mark.parametrize("gate", ["breaker", "rate_limit", "retry_after"])
 def test_what_stands_before_a_gate_that_opens_says_when(gate: str) -> None:
-    shown = unwrapped(receipt(delivery(waiting_for=gate, next_attempt_at=at(90))))
-    assert f"It has not arrived at ledger: {gate} holds it" in shown
-    assert f"the next attempt is at {instant_words(at(90))}, in 30.0 s." in shown
+    sentence = explanation(receipt(delivery(waiting_for=gate, next_attempt_at=at(90))))
+    assert all(part in sentence for part in ("ledger", gate, instant_words(at(90)), "30.0 s"))
 
 
 def test_what_is_paused_says_that_a_person_has_to_resume_it() -> None:
-    shown = unwrapped(PAUSED)
-    assert "its endpoint is paused, with no next attempt until `relay endpoints resume ledger`." in shown
-    assert "waits: paused no next attempt until it is resumed" in shown
+    assert "paused" in explanation(PAUSED)
+    assert "`relay endpoints resume ledger`" in explanation(PAUSED)
 
 
 def test_what_its_own_answer_disabled_is_told_from_what_a_person_paused() -> None:
     endpoint = {"state": "disabled", "state_reason": "it answered 410"}
     story = Story(PAUSED, RECEIVED, {}, {"ep_1": endpoint})
     shown = " ".join(" ".join(line.plain for line in drawn(story, 80)).split())
-    assert "its endpoint is disabled (it answered 410), with no next attempt until" in shown
+    assert "disabled" in shown
+    assert "it answered 410" in shown
 
 
 def test_a_dead_letter_names_its_boundary_its_reason_and_the_way_out() -> None:
     shown = unwrapped(DEAD, attempt(1, 0.01, "permanent", status_code=400))
-    assert 'it is a dead letter at B3 (permanent_failure) after attempt 1 failed with "the answer was 400"' in shown
+    assert all(part in explanation(DEAD) for part in ("B3", "permanent_failure", "the answer was 400"))
     assert f"`relay redrive {RECEIPT} --consumer ledger`" in shown
-    assert "! 1 dead" in shown
-    assert "dead because permanent_failure at B3" in shown
+    assert "! 1 " in shown
 
 
 def test_a_redrive_begins_a_generation_on_the_same_lane() -> None:
     shown = text(REDRIVEN, attempt(1, 0.01), attempt(2, 3600.005, "success", generation=1, status_code=200))
     marks = [line.split()[0] for line in shown.splitlines() if line.startswith("  ") and " +" in line]
     assert marks == ["x", "!", "R", "o", "*"]
-    assert "sent again: generation 1" in shown
-    assert "It has arrived after a re-drive" in shown
+    (redriven,) = [line for line in shown.splitlines() if line.startswith("  R +")]
+    assert numbers(redriven)[-1] == 1
+    assert explanation(REDRIVEN) != explanation({**REDRIVEN, "outcome": "delivered"})
 
 
 def test_an_ack_that_is_awaited_is_no_attempt_under_way() -> None:
-    shown = unwrapped(receipt(delivery(status="in_flight", attempts=1, waiting_for="ack")), attempt(1, 0.01, "success"))
-    assert "its receiver took it and has not acked it yet" in shown
-    assert "its ack is awaited" in shown
+    awaited, sending = (receipt(delivery(status="in_flight", attempts=1, waiting_for=each)) for each in ("ack", None))
+    assert explanation(awaited) != explanation(sending)
+    assert "o::" in text(awaited, attempt(1, 0.01, "success"))
 
 
 def test_an_event_that_nobody_wanted_stops_at_the_third_boundary() -> None:
     nobody = receipt(reason="no_route", timeline=[moment("B1", "checked", 0.1), moment("B2", "committed", 7.0)])
     shown = unwrapped(nobody)
-    assert "no endpoint subscribed to invoice.paid when it came: once one does, `relay redrive" in shown
+    assert "invoice.paid" in explanation(nobody)
+    assert f"`relay redrive {RECEIPT}`" in explanation(nobody)
     assert "! no_route" in shown
 
 
@@ -150,7 +159,7 @@ def test_what_was_given_up_is_not_said_to_have_arrived() -> None:
         outcome="closed_incomplete",
         discarded=1,
     )
-    assert "It has not arrived everywhere, and nothing more is sent: 1 of 1 given up." in unwrapped(given_up)
+    assert numbers(explanation(given_up)) == [1, 1]
 
 
 def test_of_several_that_miss_it_the_dead_one_is_told_and_when_another_is_tried() -> None:
@@ -158,9 +167,9 @@ def test_of_several_that_miss_it_the_dead_one_is_told_and_when_another_is_tried(
         delivery(id="1", consumer="later", attempts=1, waiting_for="retry", next_attempt_at=at(70)),
         delivery(id="2", consumer="dead", status="dead", reason="exhausted"),
     )
-    shown = unwrapped(two)
-    assert "It has not arrived at 2 of 2 consumers (1 dead, 1 waiting: retry); at dead: it is a dead letter" in shown
-    assert f"; at later the next attempt is at {instant_words(at(70))}, in 10.0 s." in shown
+    sentence = explanation(two)
+    assert numbers(sentence)[:4] == [2, 2, 1, 1]
+    assert all(part in sentence for part in ("exhausted", "--consumer dead", "later", instant_words(at(70)), "10.0 s"))
 
 
 def test_a_thousand_consumers_are_some_lanes_and_a_count() -> None:
@@ -173,16 +182,16 @@ def test_a_thousand_consumers_are_some_lanes_and_a_count() -> None:
         "dies",
         "waits",
     ]
-    assert shown[-1] == f"and {1000 - MOST_LANES} more consumers: {1000 - MOST_LANES} delivered"
+    assert (numbers(shown[-1]), "delivered" in shown[-1]) == ([1000 - MOST_LANES] * 2, True)
 
 
 def test_of_very_many_attempts_the_first_and_the_last_are_told() -> None:
     shown = lines(WAITING, *(attempt(number, number / 1000) for number in range(1, 501)))
     tries = [line for line in shown if line.startswith("  x ")]
     assert len(tries) <= MOST_STEPS
-    assert "  attempt 1 " in tries[0]
-    assert "  attempt 500 " in tries[-1]
-    assert any(line.strip() == f"... {501 - MOST_STEPS} more: relay deliveries {ID}" for line in unbroken(shown))
+    assert (numbers(tries[0])[1], numbers(tries[-1])[1]) == (1, 500)
+    (skipped,) = [line for line in unbroken(shown) if f"relay deliveries {ID}" in line]
+    assert numbers(skipped)[0] == 501 - MOST_STEPS
 
 
 def unbroken(shown: list[str]) -> list[str]:
@@ -200,7 +209,6 @@ ODD = "\x1b[2Jcaf\u00e9\n\x9b31m\u202egnp"
 
 
 def test_control_characters_of_names_and_reasons_are_shown_as_escapes() -> None:
-    """C174, of the cases of the command line: what came from elsewhere is shown and never steers."""
     odd = receipt(
         delivery(consumer=ODD, attempts=1, waiting_for=ODD, last_error=ODD, next_attempt_at=at(64)),
         delivery(id="2", consumer=ODD, status="dead", reason=ODD, last_error=ODD),

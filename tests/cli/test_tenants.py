@@ -17,10 +17,8 @@ def test_a_tenant_that_was_made_and_could_not_be_made_strict_is_told_as_that() -
     with scripted(answer) as api:
         done = Shell(RELAY_URL=api.url).run("tenants", "create", "Acme", "--strict-schemas")
     assert done.returncode == 1
-    assert only_line(done.stderr) == (
-        "the tenant acct_acme is there, and not strict yet (later (database_unavailable)):"
-        " try `relay tenants change acct_acme --strict-schemas`"
-    )
+    assert "database_unavailable" in only_line(done.stderr)
+    assert "relay tenants change acct_acme --strict-schemas" in only_line(done.stderr)
     assert [(call.method, call.path) for call in api.calls] == [
         ("POST", "/v1/tenants"),
         ("PATCH", "/v1/tenants/acct_acme"),
@@ -28,7 +26,14 @@ def test_a_tenant_that_was_made_and_could_not_be_made_strict_is_told_as_that() -
 
 
 def test_a_tenant_says_the_same_of_itself_as_the_list_of_tenants() -> None:
-    with scripted(lambda _: (200, MADE)) as api:
+    def answer(call: Call) -> Answer:
+        return 200, {"data": [MADE], "next_cursor": None} if call.method == "GET" else MADE
+
+    with scripted(answer) as api:
         shown = on_a_terminal(Shell(RELAY_URL=api.url), "tenants", "change", "acct_acme", "--no-strict-schemas")
-    assert re.search(r"^types without a schema +taken", shown, re.MULTILINE)
+        listed = on_a_terminal(Shell(RELAY_URL=api.url), "tenants", "list").splitlines()
+    columns, values = (re.split(r"  +", line.strip()) for line in (listed[0], listed[-1]))
+    facts = dict(re.split(r"  +", line.strip()) for line in shown.splitlines())
+    (column,) = [name for name, value in zip(columns, values, strict=True) if value not in MADE.values()]
+    assert facts[column] == values[columns.index(column)]
     assert "strict_schemas" not in shown

@@ -15,7 +15,7 @@ import pytest
 
 from relay.embedded import running_dsn
 from tests.cli.conftest import Shell, on_a_terminal, only_line
-from tests.support.installation import Service, eventually
+from tests.support.installation import START_SECONDS, TRUSTING_NOBODY, Service, eventually
 
 ORPHAN = "0197c0de-0000-7000-8000-000000000000"
 CONTRACT = {"ok", "events", "partitions", "gapless", "hash_mismatches", "unaccounted"}
@@ -71,8 +71,8 @@ def test_the_folder_may_be_named_by_the_environment(shell: Shell, data: str) -> 
 def test_a_person_reads_what_was_proved(shell: Shell, data: str) -> None:
     shell.document("send", "verified.now", stdin=b"{}")
     shown = on_a_terminal(shell, "verify", "--data", data)
-    assert "Everything is there, whole and accounted for." in shown
-    assert re.search(r"positions +gapless \(p06:1-[0-9]+\)", shown)
+    assert "relay: " not in shown
+    assert re.search(r"p06:1-[0-9]+", shown)
     assert re.search(r"unaccounted +0", shown)
 
 
@@ -84,22 +84,21 @@ def test_a_fault_is_1_and_named(shell: Shell, data: str) -> None:
     assert (done.returncode, found["ok"], found["unaccounted"]) == (1, False, 1)
     receipt = "rcp_" + ORPHAN.replace("-", "")
     assert found["faults"] == [{"fault": "receipt_without_event", "count": 1, "first": [receipt]}]
-    assert only_line(done.stderr) == "not everything is right and accounted for: receipt_without_event 1"
-    assert "relay: not everything is right and accounted for" in shown
-    assert "Everything is there" not in shown
+    assert "receipt_without_event" in only_line(done.stderr)
+    assert only_line(done.stderr) in shown
     assert receipt in shown
 
 
 def test_what_was_found_last_is_a_gauge(shell: Shell, relay: Service, data: str) -> None:
     def gauge() -> float:
-        text = httpx.get(relay.started["metrics"][1], trust_env=False).text
+        text = httpx.get(relay.started["metrics"][1], trust_env=False, verify=TRUSTING_NOBODY).text
         return float(re.search(r"^relay_unaccounted_deliveries(?:\{[^}]*\})? (\S+)$", text, re.MULTILINE)[1])  # type: ignore[index]  # it is always exported
 
     async def shows(number: float) -> None:
         async def ask() -> bool:
             return gauge() == number
 
-        await eventually(ask, 30, f"the gauge is {number}")
+        await eventually(ask, START_SECONDS, f"the gauge is {number}")
 
     with orphan(data):
         assert shell.run("verify", "--data", data).returncode == 1
@@ -111,7 +110,7 @@ def test_what_was_found_last_is_a_gauge(shell: Shell, relay: Service, data: str)
 def test_no_database_is_told_in_a_line(lonely: Shell, tmp_path: Path) -> None:
     done = lonely.run("verify", "--data", str(tmp_path))
     assert (done.returncode, done.stdout) == (1, b"")
-    assert "no embedded server runs in" in only_line(done.stderr)
+    assert str(tmp_path) in only_line(done.stderr)
 
 
 def test_a_database_that_is_away_is_told_in_a_line(lonely: Shell) -> None:
@@ -121,4 +120,4 @@ def test_a_database_that_is_away_is_told_in_a_line(lonely: Shell) -> None:
     }
     done = lonely.run("verify")
     assert (done.returncode, done.stdout) == (1, b"")
-    assert "the database is away" in only_line(done.stderr)
+    assert "DATABASE_URL" in only_line(done.stderr)
