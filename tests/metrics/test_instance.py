@@ -61,7 +61,7 @@ def test_its_successor_counts_on_and_has_nothing_in_hand(folder: Path) -> None:
 
 
 def test_what_a_dead_worker_had_in_hand_is_nobodys_once_it_is_buried(folder: Path) -> None:
-    """C168: it held seven requests when it was killed, and its successor is still to come."""
+    """It held seven requests when it was killed, and its successor is still to come."""
     assert work(folder, 0, 10, "die").wait(DEADLINE) == -signal.SIGKILL
     assert read(folder).value("relay_in_flight") == 7
     bury(DISPATCHER, Slot(folder, 0))
@@ -90,8 +90,9 @@ def test_who_left_nothing_is_buried_without_a_trace(folder: Path) -> None:
     assert list(folder.iterdir()) == []
 
 
+@pytest.mark.slow
 def test_a_hundred_killed_workers_take_no_count_and_leave_no_file(folder: Path) -> None:
-    """C168: four slots, in each of which twenty-five workers are killed, while somebody looks fifty times and more."""
+    """Four slots, in each of which twenty-five workers are killed, while somebody looks fifty times and more."""
     parents = [work(folder, slot, 40, "die", 25) for slot in range(4)]
     seen: list[float] = []
     while len(seen) < 50 or any(parent.poll() is None for parent in parents):

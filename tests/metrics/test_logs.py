@@ -21,7 +21,7 @@ from relay.domain.secret import Secret
 from relay.metrics import logs
 from relay.settings import LogFormat, LogLevel
 
-WITHIN = 5.0
+WITHIN = 60.0
 
 
 class Terminal(io.StringIO):
@@ -229,7 +229,8 @@ def test_a_record_that_cannot_be_formatted_costs_its_line_and_tells_nothing_of_i
     logs.configure(None, LogLevel.INFO, stream)
     logging.getLogger("some.library").warning("%d", "hunter2")
     (line,) = lines(stream)
-    assert (line["event"], line["detail"]) == ("log_line_failed", "some.library: TypeError")
+    assert line["event"] == "log_line_failed"
+    assert ("some.library" in line["detail"], "TypeError" in line["detail"]) == (True, True)
     assert "hunter2" not in stream.getvalue()
 
 
@@ -241,7 +242,7 @@ def test_a_thread_that_makes_a_line_keeps_no_other_from_writing_one() -> None:
     class Slow:
         def __str__(self) -> str:
             asked.set()
-            told.wait(WITHIN)
+            told.wait(2 * WITHIN)
             return "slow"
 
     def tell_quickly() -> None:

@@ -57,8 +57,6 @@ BOTH = {
     "relay_spans_dropped_total",
 }
 
-each_metric = pytest.mark.parametrize("metric", names.TABLE, ids=lambda metric: metric.name)
-
 
 def signature(metric: Metric) -> str:
     """The name with its label names, as alert rules use them."""
@@ -77,30 +75,31 @@ def test_no_name_is_taken_twice() -> None:
     assert len({metric.name for metric in names.TABLE}) == len(names.TABLE)
 
 
-@each_metric
-def test_a_name_tells_the_kind(metric: Metric) -> None:
-    assert metric.name.endswith("_total") == (metric.kind is Kind.COUNTER)
-    assert (metric.kind is Kind.HISTOGRAM) == bool(metric.bounds)
-    if metric.kind is Kind.HISTOGRAM:
-        assert metric.name.endswith("_seconds")
+def offenders(rule) -> list[str]:
+    """Return the names of the metrics that break the rule."""
+    return [metric.name for metric in names.TABLE if not rule(metric)]
 
 
-@each_metric
-def test_bounds_rise(metric: Metric) -> None:
-    assert list(metric.bounds) == sorted(set(metric.bounds))
+def test_a_name_tells_the_kind() -> None:
+    assert offenders(lambda metric: metric.name.endswith("_total") == (metric.kind is Kind.COUNTER)) == []
+    assert offenders(lambda metric: (metric.kind is Kind.HISTOGRAM) == bool(metric.bounds)) == []
+    assert offenders(lambda metric: metric.kind is not Kind.HISTOGRAM or metric.name.endswith("_seconds")) == []
 
 
-@each_metric
-def test_only_the_consumer_is_an_open_label(metric: Metric) -> None:
-    assert [label.name for label in metric.labels if label.values is None] == (
-        ["consumer"] if metric.has_consumer else []
-    )
+def test_bounds_rise() -> None:
+    assert offenders(lambda metric: list(metric.bounds) == sorted(set(metric.bounds))) == []
 
 
-@each_metric
-def test_a_metric_is_explained_in_a_clause(metric: Metric) -> None:
-    assert len(metric.about) > 15
-    assert not metric.about.endswith(".")
+def test_only_the_consumer_is_an_open_label() -> None:
+    def has_no_other_open_label(metric: Metric) -> bool:
+        open_labels = [label.name for label in metric.labels if label.values is None]
+        return open_labels == (["consumer"] if metric.has_consumer else [])
+
+    assert offenders(has_no_other_open_label) == []
+
+
+def test_a_metric_is_explained_in_a_clause() -> None:
+    assert offenders(lambda metric: len(metric.about) > 15 and not metric.about.endswith(".")) == []
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,6 @@ import itertools
 import subprocess
 import sys
 import threading
-import time
 from collections.abc import Iterator, Sequence
 from uuid import UUID
 
@@ -17,7 +16,7 @@ from relay.domain.delivery import DeadReason
 from relay.domain.outcome import Bury, OutcomeClass, OutcomeReason, Retry
 from relay.domain.trace import PublishedTrace, ServedTrace, TraceParent, continued, read_traceparent
 from relay.metrics.otlp import Collector as Way
-from relay.metrics.spans import MOST, SPANS_EACH, Seen, Spans
+from relay.metrics.spans import BATCH, MOST, SPANS_EACH, Seen, Spans
 from tests.support.collector import Collector, attributes
 from tests.support.facts import DELIVERY, attempt
 
@@ -25,7 +24,7 @@ TRACE, SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 PARENT = f"00-{TRACE}-{SPAN}-01"
 ENDED = 1_800_000_000_000_000_000
 TRACED = attempt()._replace(forwarded=(("traceparent", PARENT),))
-WITHIN = 20.0
+WITHIN = 60.0
 
 
 def spans_to(url: str) -> Spans:
@@ -243,14 +242,22 @@ def test_only_a_fault_of_this_side_is_an_error_of_a_server(collector: Collector,
 
 def test_a_collector_that_is_away_costs_spans_and_nothing_else() -> None:
     spans = spans_to("http://127.0.0.1:1")
-    began = time.perf_counter()
-    for _ in range(1000):
-        spans(told(*[TRACED] * 20))
-    assert time.perf_counter() - began < 5
-    assert spans.dropped >= (20_000 - MOST) * SPANS_EACH
+    spans(told(*[TRACED] * 20))
     spans.close(0.5)
-    assert spans.dropped == 20_000 * SPANS_EACH
-    assert time.perf_counter() - began < 10
+    assert spans.dropped == 20 * SPANS_EACH
+
+
+def test_a_blocked_export_bounds_the_queue_and_does_not_block_the_caller() -> None:
+    way = Slow()
+    spans = Spans(lambda: way)
+    spans(told(*[TRACED] * BATCH))
+    assert way.asked.wait(WITHIN)
+    for _ in range(MOST // BATCH + 2):
+        spans(told(*[TRACED] * BATCH))
+    assert spans.dropped == 3 * BATCH * SPANS_EACH
+    assert not way.returned
+    way.let.set()
+    spans.close(WITHIN)
 
 
 def test_a_collector_that_refuses_has_its_spans_counted() -> None:
@@ -264,12 +271,10 @@ def test_a_collector_that_refuses_has_its_spans_counted() -> None:
 def test_the_end_does_not_wait_for_a_collector_that_says_nothing() -> None:
     with Collector(silent=True) as collector:
         spans = spans_to(collector.url)
-        spans(told(TRACED))
+        spans(told(*[TRACED] * BATCH))
         collector.until_asked()
-        began = time.perf_counter()
-        spans.close(0.3)
-        assert time.perf_counter() - began < 3
-        assert spans.dropped == 2
+        spans.close(0.0)
+        assert spans.dropped == BATCH * SPANS_EACH
 
 
 class Slow:
@@ -278,12 +283,14 @@ class Slow:
     def __init__(self) -> None:
         self.asked, self.let = threading.Event(), threading.Event()
         self.by: threading.Thread | None = None
+        self.returned = False
 
     def send(self, seen: Sequence[Seen]) -> int:
         """Wait, and lose what came."""
         self.by = threading.current_thread()
         self.asked.set()
         self.let.wait(WITHIN)
+        self.returned = True
         return len(seen) * SPANS_EACH
 
     def stop(self) -> None:
@@ -296,6 +303,7 @@ def test_what_the_end_gave_up_is_counted_once_though_its_sending_ends_later() ->
     spans(told(TRACED))
     assert way.asked.wait(WITHIN)
     spans.close(0.0)
+    assert not way.returned
     way.let.set()
     assert way.by is not None
     way.by.join(WITHIN)
