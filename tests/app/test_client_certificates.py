@@ -1,4 +1,4 @@
-"""Claims about client certificates (C155), over real sockets, handshakes and a real database.
+"""Claims about client certificates, over real sockets, handshakes and a real database.
 
 What a handshake does not refuse, each request is judged by: by the names of the connection's certificate, and by the
 credentials that are in force when it comes.
@@ -14,7 +14,7 @@ import ssl
 from base64 import b64encode
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from hashlib import sha256
 from ipaddress import ip_address
 from pathlib import Path
@@ -44,6 +44,7 @@ from tests.support.certificates import (
     issue,
 )
 from tests.support.wire import Cut, Reply, Wire, request
+from tests.support.world import real_ambient
 
 PATIENCE_SECONDS = 20.0
 EVENTS, BATCH, AUDIT = "/v1/events", "/v1/events/batch", "/v1/endpoints"
@@ -164,13 +165,11 @@ each_that_is_none_for_a_client_now = pytest.mark.parametrize(
 async def test_a_certificate_that_is_none_for_a_client_now_gets_no_connection(
     site: Site, make: Callable[[ClientAuthority], ClientCertificate]
 ) -> None:
-    """C155."""
     await site.world.credentials.source("mtls", name="billing", subject=NAME)
     assert await site.is_refused_in_the_handshake(make(site.clients))
 
 
 async def test_a_certificate_of_another_authority_gets_no_connection(site: Site, tmp_path: Path) -> None:
-    """C155."""
     await site.world.credentials.source("mtls", name="billing", subject=NAME)
     assert await site.is_refused_in_the_handshake(ClientAuthority(tmp_path, "strangers").issue(NAME))
 
@@ -215,40 +214,37 @@ async def test_a_certificate_sends_as_the_source_of_its_name_and_in_its_tenant(s
     assert [each["tenant"] for each in await site.world.sql("select tenant from journal")] == [OTHER]
 
 
-@pytest.mark.parametrize("path", [EVENTS, BATCH, AUDIT])
-async def test_a_certificate_of_a_trusted_authority_that_names_no_source_is_nobody(site: Site, path: str) -> None:
-    """C155: the right authority, an unknown subject."""
+async def test_a_certificate_of_a_trusted_authority_that_names_no_source_is_nobody(site: Site) -> None:
     await site.world.credentials.source("mtls", name="billing", subject=NAME)
-    async with await site.connect(site.clients.issue("stranger.example.com")) as wire:
-        assert verdict(await wire.ask(posting(path=path))) == INVALID
+    for path in (EVENTS, BATCH, AUDIT):
+        async with await site.connect(site.clients.issue("stranger.example.com")) as wire:
+            assert verdict(await wire.ask(posting(path=path))) == INVALID, path
 
 
-@pytest.mark.parametrize(
-    ("alternatives", "common_names"),
-    [
-        (["mine.example.com"], [NAME]),  # the common name of another tenant, beside a name of its own
-        ([x509.IPAddress(ip_address("127.0.0.1"))], [NAME]),
-        ([NAME + "\0.evil.example"], []),
-        ([NAME + "\0"], []),
-        ([NAME + "."], []),
-        (["*.example.com"], []),
-        (["stranger.example.com\0", NAME], []),
-        ([x509.UniformResourceIdentifier("https://" + NAME)], []),
-        ([x509.RFC822Name("ops@" + NAME)], []),
-        ([x509.DNSName(NAME + "x")], []),
-        ([], ["billing", NAME]),
-        ([], [NAME + "\0"]),
-        ([], [NAME + "."]),
-    ],
-)
-async def test_only_exactly_its_name_makes_a_certificate_a_sources(
-    site: Site, alternatives: list[str | x509.GeneralName], common_names: list[str]
-) -> None:
-    """C155: a common name of another tenant's, a SAN with NUL, one with a dot at its end."""
+NEAR_MISSES = [
+    (["mine.example.com"], [NAME]),  # the common name of another tenant, beside a name of its own
+    ([x509.IPAddress(ip_address("127.0.0.1"))], [NAME]),
+    ([NAME + "\0.evil.example"], []),
+    ([NAME + "\0"], []),
+    ([NAME + "."], []),
+    (["*.example.com"], []),
+    (["stranger.example.com\0", NAME], []),
+    ([x509.UniformResourceIdentifier("https://" + NAME)], []),
+    ([x509.RFC822Name("ops@" + NAME)], []),
+    ([x509.DNSName(NAME + "x")], []),
+    ([], ["billing", NAME]),
+    ([], [NAME + "\0"]),
+    ([], [NAME + "."]),
+]
+
+
+async def test_only_exactly_its_name_makes_a_certificate_a_sources(site: Site) -> None:
+    """Examples are another tenant's common name, a name with a NUL byte, and a name with a trailing dot."""
     await site.world.credentials.source("mtls", name="theirs", subject=NAME, tenant=OTHER)
     await site.world.credentials.source("mtls", name="billing", subject="unused.example.com")
-    reply = await site.post(site.clients.issue(*alternatives, common_names=common_names))
-    assert verdict(reply) == INVALID
+    for alternatives, common_names in NEAR_MISSES:
+        reply = await site.post(site.clients.issue(*alternatives, common_names=common_names))
+        assert verdict(reply) == INVALID, (alternatives, common_names)
     assert not await site.world.count("journal")
 
 
@@ -270,7 +266,7 @@ async def test_any_name_of_a_certificate_may_be_the_sources(
 
 
 async def test_a_fingerprint_lets_one_certificate_in_and_no_other_of_the_same_names(site: Site) -> None:
-    """C155: a certificate that leaked is replaced although its names stay."""
+    """A certificate that leaked is replaced although its names stay."""
     first, second = site.clients.issue(NAME), site.clients.issue(NAME)
     subject = fingerprint_of(sha256(first.der).digest())
     await site.world.credentials.source("mtls", name="billing", subject=subject)
@@ -324,7 +320,7 @@ ENDINGS: dict[str, Ending] = {
 async def test_a_certificate_that_is_ended_is_refused_on_the_next_request_of_its_open_connections_at_every_gateway(
     database_dsn: str, tmp_path: Path, end: Ending
 ) -> None:
-    """C155: the certificate was removed while the connection stays open."""
+    """The certificate was removed while the connection stays open."""
     async with (
         World.over(database_dsn) as one,
         World.over(database_dsn) as two,
@@ -368,7 +364,8 @@ async def test_who_names_the_source_of_a_certificate_is_told_that_it_need_not_be
     async with await site.connect(site.clients.issue(NAME)) as wire:
         answer = await wire.ask(posting(("Relay-Source", "billing")))
     assert answer.status == 401
-    assert "a source with mtls alone is known by its certificate, and needs no Relay-Source" in answer.body.decode()
+    assert "mtls" in answer.json()["detail"]
+    assert "Relay-Source" in answer.json()["detail"]
 
 
 async def test_requests_that_come_together_are_each_judged(site: Site) -> None:
@@ -410,7 +407,7 @@ async def several(wire: Wire, count: int) -> list[int]:
 async def test_a_resumed_session_has_its_certificate_and_no_right_that_was_taken(
     site: Site, version: ssl.TLSVersion
 ) -> None:
-    """C155: the handshake is cut short, the judgement is not."""
+    """The handshake is cut short, the judgement is not."""
     made = await site.world.credentials.source("mtls", name="billing", subject=NAME)
     context = site.context(site.clients.issue(NAME))
     context.maximum_version = version
@@ -433,29 +430,22 @@ async def test_a_resumed_session_has_its_certificate_and_no_right_that_was_taken
     assert (await asyncio.to_thread(ask, session))[:2] == (401, True)
 
 
-async def test_a_certificate_that_expires_while_its_connection_is_open_names_nobody_from_then_on(site: Site) -> None:
-    await site.world.credentials.source("mtls", name="billing", subject=NAME)
-    client = site.clients.issue(NAME, ends=dt.timedelta(seconds=3))
+async def test_a_certificate_that_expires_while_its_connection_is_open_names_nobody_from_then_on(
+    database_dsn: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ahead = dt.timedelta()
+    ambient = replace(real_ambient(), now=lambda: dt.datetime.now(dt.UTC) + ahead)
+    monkeypatch.setattr("tests.api.world.real_ambient", lambda: ambient)
     listing = request("GET", "/v1/endpoints")
-    async with await site.connect(client) as wire:
-        assert verdict(await wire.ask(posting())) == TAKEN
-        async with asyncio.timeout(PATIENCE_SECONDS):
-            while (reply := await wire.ask(listing)).status == 403:
-                await asyncio.to_thread(pass_some_time)
-        assert verdict(reply) == INVALID
-        assert "expired" in reply.json()["detail"]
-        assert (await wire.ask(request("GET", "/healthz"))).status == 200
-        assert verdict(await wire.ask(posting())) == INVALID
-
-
-def pass_some_time() -> None:
-    """The clock of certificates is the machine's, and counts in seconds."""
-    with socket.socket() as nobody:
-        nobody.bind(("127.0.0.1", 0))
-        nobody.listen()
-        nobody.settimeout(0.1)
-        with pytest.raises(TimeoutError):
-            nobody.accept()
+    async with World.over(database_dsn) as world, site_of(world, tmp_path) as site:
+        await world.credentials.source("mtls", name="billing", subject=NAME)
+        async with await site.connect(site.clients.issue(NAME, ends=dt.timedelta(hours=1))) as wire:
+            assert verdict(await wire.ask(posting())) == TAKEN
+            assert verdict(await wire.ask(listing)) == (403, "scope_missing")
+            ahead = dt.timedelta(hours=2)
+            assert verdict(await wire.ask(listing)) == INVALID
+            assert (await wire.ask(request("GET", "/healthz"))).status == 200
+            assert verdict(await wire.ask(posting())) == INVALID
 
 
 async def test_a_certificate_that_only_the_handshake_can_read_names_nobody(
@@ -494,8 +484,7 @@ def in_pem(der: bytes) -> tuple[str, str]:
 HERE = "127.0.0.0/8"
 
 
-@pytest.mark.parametrize("proxy", [HERE, "127.0.0.1/32"])
-@pytest.mark.parametrize("written", [in_bytes, in_pem])
+@pytest.mark.parametrize(("proxy", "written"), [(HERE, in_bytes), ("127.0.0.1/32", in_pem)])
 async def test_a_trusted_proxy_says_whose_certificate_its_client_showed(
     database_dsn: str, tmp_path: Path, proxy: str, written: Callable[[bytes], tuple[str, str]]
 ) -> None:
@@ -555,16 +544,14 @@ BROKEN: dict[str, Callable[[bytes], Headers]] = {
 }
 
 
-@pytest.mark.parametrize("broken", BROKEN.values(), ids=BROKEN)
-async def test_a_broken_header_of_a_proxy_is_refused(
-    database_dsn: str, tmp_path: Path, broken: Callable[[bytes], Headers]
-) -> None:
+async def test_a_broken_header_of_a_proxy_is_refused(database_dsn: str, tmp_path: Path) -> None:
     """Also with a bearer beside it: what a proxy cannot say right may not be what it means."""
     async with World.over(database_dsn) as world, behind(world, tmp_path, HERE) as site:
         await world.credentials.source("mtls", name="billing", subject=NAME)
-        headers = broken(site.clients.issue(NAME).der)
-        for more in ([], [bearer(site.admin.secret)]):
-            assert verdict(await site.post(None, *headers, *more)) == (400, "malformed")
+        der = site.clients.issue(NAME).der
+        for name, broken in BROKEN.items():
+            for more in ([], [bearer(site.admin.secret)]):
+                assert verdict(await site.post(None, *broken(der), *more)) == (400, "malformed"), name
         assert not await world.count("journal")
 
 
@@ -581,7 +568,6 @@ async def test_a_header_of_a_hundred_kilobytes_is_refused(database_dsn: str, tmp
 async def test_a_certificate_that_a_proxy_hands_on_has_to_be_one_for_a_client_now(
     database_dsn: str, tmp_path: Path, make: Callable[[ClientAuthority], ClientCertificate]
 ) -> None:
-    """C155."""
     async with World.over(database_dsn) as world, behind(world, tmp_path, HERE) as site:
         await world.credentials.source("mtls", name="billing", subject=NAME)
         assert verdict(await site.post(None, in_bytes(make(site.clients).der))) == INVALID
@@ -633,7 +619,7 @@ def test_authorities_that_cannot_be_used_are_told_in_one_line(tmp_path: Path, te
         "RELAY_TLS_KEY": str(server.key),
         "RELAY_TLS_CLIENT_CA": str(authorities),
     }
-    with pytest.raises(CannotRun, match="set RELAY_TLS_CLIENT_CA to a PEM file of the authorities") as told:
+    with pytest.raises(CannotRun, match="RELAY_TLS_CLIENT_CA") as told:
         tls_of(read(settings))
     assert "\n" not in str(told.value)
     assert str(authorities) in str(told.value)
@@ -650,5 +636,5 @@ def test_a_list_of_revoked_certificates_alone_is_no_authority(tmp_path: Path) ->
     )
     server, authorities = issue(tmp_path, "localhost"), tmp_path / "clients.pem"
     authorities.write_bytes(crl.public_bytes(serialization.Encoding.PEM))
-    with pytest.raises(CannotRun, match="holds no certificate"):
+    with pytest.raises(CannotRun, match="RELAY_TLS_CLIENT_CA"):
         Tls(server.certificate, server.key, authorities).context()

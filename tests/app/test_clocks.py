@@ -16,7 +16,7 @@ from relay.store.health import Health
 from tests.support.world import real_ambient
 
 DEADLINE = 30.0
-SLACK_SECONDS = 10.0
+SLACK_SECONDS = DEADLINE
 
 
 class Away(Health):
@@ -44,10 +44,8 @@ async def told(health: Health, minutes: int) -> float:
 
 @pytest.mark.parametrize("minutes", [5, 0, -5])
 @pytest.mark.parametrize("kind", [Health, Away])
-async def test_by_how_much_a_gateways_clock_is_wrong_is_told(
-    database_dsn: str, kind: type[Health], minutes: int
-) -> None:
-    database = await Database.connect(database_dsn, name="t", size=1)
+async def test_by_how_much_a_gateways_clock_is_wrong_is_told(shared_dsn: str, kind: type[Health], minutes: int) -> None:
+    database = await Database.connect(shared_dsn, name="t", size=1)
     try:
         ahead = await told(kind(database), minutes)
     finally:

@@ -18,6 +18,7 @@ from relay.embedded import running_dsn
 from relay.settings import Settings, read
 from relay.store.database import Database
 from tests.support.installation import START_SECONDS, Installation, Service, add_endpoint, eventually, post
+from tests.support.messages import numbers
 
 RESERVED = 3
 """What PostgreSQL keeps for superusers."""
@@ -33,7 +34,7 @@ def test_an_embedded_server_has_a_connection_for_every_place_in_every_pool_or_is
 ) -> None:
     asked = settings(workers, pool)
     if of_everything(asked) * 1.25 > MOST - SPARE:
-        with pytest.raises(CannotRun, match="set DATABASE_URL"):
+        with pytest.raises(CannotRun, match="DATABASE_URL"):
             of_server(asked)
     else:
         assert of_everything(asked) + RESERVED < of_server(asked) <= MOST
@@ -47,7 +48,7 @@ async def test_as_many_as_the_server_allows_are_allowed_and_not_one_more(databas
     async with database.connection() as connection:
         allowed = int(await connection.fetchval("show max_connections")) - RESERVED
     await check_connections(database, allowed, settings(1, 8))
-    with pytest.raises(CannotRun, match=rf"allows {allowed} by its max_connections.*raise that"):
+    with pytest.raises(CannotRun, match=rf"\b{allowed}\b.*max_connections"):
         await check_connections(database, allowed + 1, settings(1, 8))
 
 
@@ -68,20 +69,21 @@ def refused(service: Service) -> str:
     return line
 
 
-@pytest.mark.parametrize("kind", ["gateway", "dispatcher"])
+@pytest.mark.parametrize("kind", [pytest.param("gateway", marks=pytest.mark.slow), "dispatcher"])
 def test_a_service_that_may_ask_for_more_than_the_server_allows_does_not_start(
     outside: Installation, kind: str
 ) -> None:
     line = refused(getattr(outside, kind)(workers="2", database_pool="150"))
-    assert "RELAY_WORKERS at 2 and RELAY_DATABASE_POOL at 150, 300 database connections may be open at once" in line
-    assert "max_connections" in line
+    assert {2, 150, 300} <= set(numbers(line))
+    assert all(name in line for name in ("RELAY_WORKERS", "RELAY_DATABASE_POOL", "max_connections"))
 
 
 def test_up_counts_the_workers_of_both_kinds(outside: Installation) -> None:
-    assert "200 database connections" in refused(outside.up(database_pool="100"))
+    assert 200 in numbers(refused(outside.up(database_pool="100")))
     assert outside.processes() == []
 
 
+@pytest.mark.slow
 async def test_eight_workers_of_each_kind_have_their_connections_and_deliver(alone: Installation) -> None:
     service = alone.up("--dev", "--workers", "8")
     assert service.started

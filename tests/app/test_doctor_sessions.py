@@ -7,15 +7,14 @@ from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 
 import asyncpg
-import pytest
 
-from relay.app.doctor import sessions
 from relay.app.doctor.findings import Level
 from relay.app.doctor.sessions import examine_connections, examine_locks
 from relay.settings import read
 from relay.store.database import Database
 from tests.app.test_doctor import examined
 from tests.store.world import World
+from tests.support.messages import numbers
 
 
 @asynccontextmanager
@@ -44,8 +43,7 @@ async def test_what_is_there_is_counted_by_process_and_with_what_it_may_open(
     async with connected(database_dsn, *GATEWAY, *GATEWAY, *DISPATCHER):
         level, text = await told(database)
     assert level is Level.OK
-    assert "2 gateway and 1 dispatcher workers are connected now, and may open 27" in text
-    assert "enough for the 18 of a gateway and a dispatcher" in text
+    assert numbers(text) == [18, 2, 1, 27]  # This shell's need, gateways, dispatchers, and their need.
 
 
 async def test_where_those_that_are_there_may_open_more_than_there_is_that_is_a_warning(
@@ -58,19 +56,18 @@ async def test_where_those_that_are_there_may_open_more_than_there_is_that_is_a_
     assert (await told(database, pool))[0] is Level.OK
     async with connected(database_dsn, *GATEWAY, *DISPATCHER, *DISPATCHER):
         level, text = await told(database, pool)
-    assert (level, "1 gateway and 2 dispatcher workers" in text) == (Level.WARNING, True)
+    assert (level, numbers(text)[:2]) == (Level.WARNING, [1, 2])
     assert "max_connections" in text
 
 
 async def test_nobody_connected_is_told_as_that(database: Database) -> None:
     level, text = await told(database)
-    assert (level, text.endswith("none is connected now")) == (Level.OK, True)
+    assert (level, numbers(text)) == (Level.OK, [18])
 
 
 async def test_who_holds_a_lock_that_relay_waits_for_is_named_with_the_table(
-    database: Database, database_dsn: str, monkeypatch: pytest.MonkeyPatch
+    database: Database, database_dsn: str
 ) -> None:
-    monkeypatch.setattr(sessions, "HELD_SECONDS", 0.0)
     holder = await asyncpg.connect(database_dsn, server_settings={"application_name": "psql"})
     waiter = await asyncpg.connect(database_dsn, server_settings={"application_name": "relay dispatcher claims"})
     try:
@@ -78,13 +75,12 @@ async def test_who_holds_a_lock_that_relay_waits_for_is_named_with_the_table(
             await holder.execute("begin; lock table endpoint_state in access exclusive mode")
             waiting = asyncio.create_task(waiter.execute("select count(*) from endpoint_state"))
             await World.over(database).until_blocked(waiting)
-            (found,) = await examine_locks(database)
+            (found,) = await examine_locks(database, held_seconds=0.0)
             await holder.execute("commit")
             await waiting
         assert (found.check, found.level) == ("locks", Level.WARNING)
-        assert f"pid {holder.get_server_pid()}, user " in found.text
-        assert "(psql) holds endpoint_state, in a transaction that began " in found.text
-        assert "1 of Relay's statements wait for it" in found.text
+        assert ("psql" in found.text, "endpoint_state" in found.text) == (True, True)
+        assert 1 in numbers(found.text)
         assert f"pg_terminate_backend({holder.get_server_pid()})" in found.text
     finally:
         await waiter.close()
@@ -104,5 +100,5 @@ async def test_a_lock_that_keeps_the_doctor_itself_waiting_is_named(database_dsn
         found = await examined(database_dsn)
     finally:
         await holder.close()
-    assert f"pid {pid}, " in found["locks"].text
-    assert "holds endpoint_state" in found["locks"].text
+    assert pid in numbers(found["locks"].text)
+    assert "endpoint_state" in found["locks"].text

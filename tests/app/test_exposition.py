@@ -49,7 +49,7 @@ async def test_a_dispatcher_whose_broker_serves_is_ready() -> None:
 
 async def test_a_dispatcher_that_does_without_its_broker_says_why() -> None:
     reply = await call(dispatcher_http(DISPATCHER.expose, DISPATCHER.is_draining, lambda: "gone"), "GET", "/readyz")
-    assert (reply.status, reply.json()["checks"]["broker"]) == (503, "deliveries are polled for: gone")
+    assert (reply.status, "gone" in reply.json()["checks"]["broker"]) == (503, True)
 
 
 async def test_a_dispatcher_that_drains_is_not_ready(monkeypatch: pytest.MonkeyPatch) -> None:

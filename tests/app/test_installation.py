@@ -68,7 +68,7 @@ def test_several_keys_are_read_newest_first(tmp_path: Path) -> None:
 
 def test_an_empty_key_file_is_refused_and_left_alone(tmp_path: Path) -> None:
     (tmp_path / KEY_FILE).touch()
-    with pytest.raises(CannotRun, match="is empty: put it back"):
+    with pytest.raises(CannotRun, match=KEY_FILE):
         keys_of_folder(tmp_path)
     assert (tmp_path / KEY_FILE).read_bytes() == b""
 
@@ -85,7 +85,7 @@ def test_a_key_that_is_none_is_refused_in_words() -> None:
 
 
 def test_an_outside_database_needs_keys_from_outside() -> None:
-    with pytest.raises(SettingsError, match="RELAY_SECRET_KEYS is required"):
+    with pytest.raises(SettingsError, match="RELAY_SECRET_KEYS"):
         find(read({"DATABASE_URL": "postgresql://relay@db/relay"}))
 
 
@@ -103,7 +103,7 @@ async def test_a_database_that_does_not_answer_is_told_in_one_line_without_its_p
     nowhere = Installation(Secret("postgresql://relay:hunter2@127.0.0.1:1/relay"), ())
     with pytest.raises(CannotRun) as fault:
         await nowhere.open("tests", 1)
-    assert "check that the server runs and that DATABASE_URL names it" in str(fault.value)
+    assert "DATABASE_URL" in str(fault.value)
     assert "\n" not in str(fault.value)
     assert "hunter2" not in str(fault.value)
 
@@ -115,7 +115,7 @@ async def test_a_server_without_a_connection_left_is_told_apart_from_one_that_is
     try:
         there = urlsplit(database_dsn)
         dsn = there._replace(netloc="crowded:pw@" + there.netloc.rpartition("@")[2]).geturl()
-        with pytest.raises(CannotRun, match="raise its max_connections"):
+        with pytest.raises(CannotRun, match="max_connections"):
             await Installation(Secret(dsn), ()).open("tests", 1)
     finally:
         await database_server.run("drop role crowded")
@@ -131,5 +131,5 @@ async def test_keys_of_another_installation_are_refused_in_words(database_dsn: s
     installation = Installation(Secret(database_dsn), (Secret(KEY),))
     async with installation.database("tests", 1) as database:
         await check_ready(database, installation.vault())
-        with pytest.raises(CannotRun, match="the same RELAY_SECRET_KEYS"):
+        with pytest.raises(CannotRun, match="RELAY_SECRET_KEYS"):
             await check_ready(database, Installation(Secret(database_dsn), (new_key(),)).vault())

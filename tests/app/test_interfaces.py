@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import socket
 from ipaddress import ip_address
 from pathlib import Path
 
@@ -12,6 +11,7 @@ from relay.app import interfaces
 from relay.app.egress import policy_of
 from relay.domain.egress import RefusalReason, judge_address
 from relay.settings import read
+from tests.support.network import OWN_ADDRESS
 
 IPV4 = """\
 Main:
@@ -61,14 +61,9 @@ def test_a_table_that_reads_otherwise_leads_to_fewer_addresses(tables: tuple[Pat
     assert interfaces.addresses(tables[0] / "missing", tables[1] / "missing") == frozenset()
 
 
+@pytest.mark.isolated
 def test_the_address_from_which_this_machine_speaks_is_among_them() -> None:
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as speaker:
-        try:
-            speaker.connect(("192.0.2.200", 9))  # sends nothing; the kernel chooses the address to send from
-        except OSError:
-            pytest.skip("this machine has no route for IPv4")
-        spoken = ip_address(speaker.getsockname()[0])
-    assert spoken.is_loopback or spoken in interfaces.addresses()
+    assert ip_address(OWN_ADDRESS) in interfaces.addresses()
 
 
 @pytest.mark.parametrize("bind", ["0.0.0.0:9091", "[::]:9091"])

@@ -14,20 +14,20 @@ from tests.support.administration import Administration
 OPEN = ["0.0.0.0", "::", "192.0.2.1", "relay.example"]
 
 
-@pytest.mark.parametrize("host", OPEN)
-async def test_without_credentials_an_open_address_is_refused(database: Database, host: str) -> None:
+async def test_without_credentials_an_open_address_is_refused(database: Database) -> None:
     made = Administration(database, Vault([new_key()]))
-    with pytest.raises(CannotRun, match="relay keys create --local"):
+    for host in OPEN:
+        with pytest.raises(CannotRun, match="relay keys create --local"):
+            await check_reach(made.issuer, Bind(host, 8080))
+
+
+async def test_with_a_key_it_is_not(database: Database) -> None:
+    made = Administration(database, Vault([new_key()]))
+    await made.key("admin")
+    for host in OPEN:
         await check_reach(made.issuer, Bind(host, 8080))
 
 
-@pytest.mark.parametrize("host", OPEN)
-async def test_with_a_key_it_is_not(database: Database, host: str) -> None:
-    made = Administration(database, Vault([new_key()]))
-    await made.key("admin")
-    await check_reach(made.issuer, Bind(host, 8080))
-
-
-@pytest.mark.parametrize("host", ["127.0.0.1", "127.8.8.8", "::1", "localhost"])
-async def test_loopback_needs_no_credentials(database: Database, host: str) -> None:
-    await check_reach(Administration(database, Vault([new_key()])).issuer, Bind(host, 8080))
+async def test_loopback_needs_no_credentials(database: Database) -> None:
+    for host in ("127.0.0.1", "127.8.8.8", "::1", "localhost"):
+        await check_reach(Administration(database, Vault([new_key()])).issuer, Bind(host, 8080))

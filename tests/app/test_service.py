@@ -37,7 +37,7 @@ def test_every_address_that_is_in_use_is_told_at_once_and_none_stays_bound() -> 
         with pytest.raises(CannotRun) as refused:
             sockets_of([Role.RECEIVER, Role.DISPATCHER, Role.GATEWAY], settings)
         told = str(refused.value).splitlines()
-        assert [f":{taken[1]} is in use" in told[0], f":{taken[0]} is in use" in told[1]] == [True, True]
+        assert [f":{taken[1]}" in told[0], f":{taken[0]}" in told[1]] == [True, True]
         stack.enter_context(socket.create_server((LOOPBACK, free)))
 
 

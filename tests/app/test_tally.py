@@ -105,7 +105,7 @@ async def test_what_is_lost_at_the_end_is_told(database: Database) -> None:
     async with asyncio.timeout(DEADLINE), tallying(tally, real_ambient(), ear):
         tally(committed(5))
     (told,) = ear.of(LoopHeldUp)
-    assert "lost" in told.reason
+    assert (told.loop, "away" in told.reason) == (Loop.TALLY, True)
 
 
 async def test_a_worker_writes_every_ten_seconds_at_most(database: Database) -> None:

@@ -35,10 +35,11 @@ def test_a_damaged_file_is_told_with_what_to_do_and_without_what_it_holds(tmp_pa
     file.write_text(text)
     with pytest.raises(CannotRun) as caught:
         read_taught(file)
-    assert str(caught.value) == f"{file} is damaged: remove {file}, and teach the receiver its secrets anew"
+    assert str(file) in str(caught.value)
+    assert "demo" not in str(caught.value)
 
 
 def test_a_file_that_cannot_be_read_is_told(tmp_path: Path) -> None:
     (tmp_path / "secrets").mkdir()
-    with pytest.raises(CannotRun, match="cannot be read: Is a directory"):
+    with pytest.raises(CannotRun, match="Is a directory"):
         read_taught(tmp_path / "secrets")

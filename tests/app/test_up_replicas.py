@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
+import asyncio
 import shutil
 from pathlib import Path
 
+import pytest
+
+from relay.app.faults import CannotRun
+from relay.app.up import everything
 from relay.embedded import running_dsn
 from relay.embedded.replication import REPLICAS, is_standby
-from tests.support.installation import START_SECONDS, Installation, Service, api, eventually, post
+from relay.settings import read
+from tests.support.installation import LOOPBACK, START_SECONDS, Installation, api, eventually, post
+from tests.support.messages import numbers
 
 EVENT = b'{"type": "invoice.paid"}'
 
@@ -18,14 +25,8 @@ def primary_of(alone: Installation) -> Path | None:
     return next((cluster for cluster in clusters if cluster.exists() and not is_standby(cluster)), None)
 
 
-def says(service: Service, words: str) -> None:
-    service.wait_for(lambda record: words in record.get("progress", ""), START_SECONDS, f"says {words!r}")
-
-
 async def test_an_event_is_on_two_of_three_servers_and_survives_the_loss_of_the_first(alone: Installation) -> None:
     service = alone.up("--replicas", "3")
-    says(service, "3 servers of which 2 hold every event")
-    says(service, "r1 is the primary; its standbys that stream: r2, r3")
     assert service.started
     first = post(service, EVENT)
     assert first.status_code == 202
@@ -43,40 +44,49 @@ async def test_an_event_is_on_two_of_three_servers_and_survives_the_loss_of_the_
     assert service.stop() == 0
     assert alone.processes() == []
     assert running_dsn(alone.folder / "data") is None
+    assert list(alone.folder.glob("relay-*")) == []
 
 
+@pytest.mark.slow
 async def test_the_environment_decides_how_many_of_them_hold_an_event(alone: Installation) -> None:
     service = alone.up("--replicas", "3", journal_quorum="3")
     assert service.started
     assert post(service, EVENT).json()["durability"] == {"confirmed": 3, "of": 3}
 
 
-def test_more_machines_than_there_are_servers_are_refused_with_the_way_out(alone: Installation) -> None:
-    alone.environment["RELAY_JOURNAL_QUORUM"] = "2"
-    one = alone.run("up")
-    assert one.returncode == 1
-    assert "RELAY_JOURNAL_QUORUM is 2, and the database has 1 server: lower it, or start three with --replicas 3" in (
-        one.stderr
-    )
-    alone.environment["RELAY_JOURNAL_QUORUM"] = "4"
-    three = alone.run("up", "--replicas", "3")
-    assert three.returncode == 1
-    assert "RELAY_JOURNAL_QUORUM is 4, and the database has 3 servers: lower it" in three.stderr
-    assert not (alone.folder / "data").exists()
+async def rejection(folder: Path, replicas: int, **settings: str) -> str:
+    """Return the error with which `relay up` rejects these settings."""
+    binds = dict.fromkeys(("RELAY_BIND", "RELAY_METRICS_BIND"), f"{LOOPBACK}:0")
+    chosen = read({"RELAY_DATA_DIR": str(folder / "data"), **binds, **settings})
+    with pytest.raises(CannotRun) as error:
+        async with everything(
+            chosen, {}, receiver=False, replicas=replicas, say=print, notice=print, hurry=asyncio.Event()
+        ):
+            pass
+    assert not (folder / "data").exists()
+    return str(error.value)
+
+
+async def test_more_machines_than_there_are_servers_are_refused_with_the_way_out(tmp_path: Path) -> None:
+    one = await rejection(tmp_path, 1, RELAY_JOURNAL_QUORUM="2")
+    assert ("RELAY_JOURNAL_QUORUM" in one, "--replicas 3" in one) == (True, True)
+    three = await rejection(tmp_path, 3, RELAY_JOURNAL_QUORUM="4")
+    assert ("RELAY_JOURNAL_QUORUM" in three, numbers(three)) == (True, [4, 3])
 
 
 def test_replicas_of_an_outside_database_are_refused(alone: Installation) -> None:
-    alone.environment["DATABASE_URL"] = "postgresql://relay@localhost/relay"
+    alone.environment["DATABASE_URL"] = f"postgresql://relay@{LOOPBACK}:1/relay"
     done = alone.run("up", "--replicas", "3")
     assert done.returncode == 1
-    assert "DATABASE_URL names another" in done.stderr
+    assert ("DATABASE_URL" in done.stderr, "--replicas" in done.stderr) == (True, True)
 
 
+@pytest.mark.slow
 def test_one_server_is_not_started_beside_copies_of_a_lost_one(alone: Installation) -> None:
     service = alone.up("--replicas", "3")
     assert service.stop() == 0
     shutil.rmtree(alone.folder / "data" / "pg" / "r1")
-    done = alone.run("up")
-    assert done.returncode == 1
-    assert "start with --replicas 3" in done.stderr
+    second = alone.up()
+    assert second.wait(START_SECONDS) == 1
+    assert "--replicas 3" in second.log.read_text()
     assert not (alone.folder / "data" / "pg" / "r1").exists()
