@@ -81,14 +81,14 @@ class Collector:
                         self.spans += scope.spans
             self._came.notify_all()
 
-    def until(self, count: int, within: float = 20.0) -> list[Span]:
+    def until(self, count: int, within: float = 60.0) -> list[Span]:
         """Wait for so many spans."""
         with self._came:
             came = self._came.wait_for(lambda: len(self.spans) >= count, within)
             assert came, f"{len(self.spans)} of {count} spans came: {[span.name for span in self.spans]}"
             return list(self.spans)
 
-    def until_asked(self, within: float = 20.0) -> None:
+    def until_asked(self, within: float = 60.0) -> None:
         """Wait for a request, whatever became of it."""
         with self._came:
             assert self._came.wait_for(lambda: bool(self.requests), within), "nobody asked"

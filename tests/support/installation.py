@@ -37,10 +37,14 @@ START_SECONDS = 90.0
 STOP_SECONDS = 60.0
 GONE_SECONDS = 30.0
 LOOK_AGAIN_SECONDS = 0.03
+SCAN_AGAIN_SECONDS = 0.2
 LOG_TAIL_BYTES = 6_000
 
 RELAY = Path(sysconfig.get_path("scripts")) / "relay"
 LOOPBACK = "127.0.0.1"
+
+UNRESOLVABLE_HOST = "nowhere.onion"
+"""A hostname that does not exist. c-ares rejects `.onion` names without asking a name server (RFC 7686)."""
 
 FAST = {
     "RELAY_ALLOW_PRIVATE_ENDPOINTS": "true",
@@ -365,9 +369,11 @@ class Installation:
                     kill(pid, signal.SIGCONT)
                 service.signal(signal.SIGTERM)
         ends = time.monotonic() + STOP_SECONDS
-        while self.processes() and time.monotonic() < ends:
+        # Finding orphans takes a scan of /proc, so wait for the services themselves first.
+        while any(service.is_running() for service in self.services) and time.monotonic() < ends:
             time.sleep(LOOK_AGAIN_SECONDS)
-        left = self.processes()
+        while (left := self.processes()) and time.monotonic() < ends:
+            time.sleep(SCAN_AGAIN_SECONDS)
         for pid in left:
             kill(pid, signal.SIGKILL)
         for service in self.services:
@@ -459,9 +465,10 @@ def _command_line(pid: int) -> list[str]:
 
 
 def children(parent: int) -> list[int]:
+    """Return the ids of a process's direct children."""
     found = []
-    for pid in _everyone():
-        with contextlib.suppress(OSError, IndexError):
-            fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-            found += [pid] if int(fields[1]) == parent else []
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The process has exited.
+        for thread in Path(f"/proc/{parent}/task").iterdir():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The thread has exited.
+                found += map(int, (thread / "children").read_text().split())
     return found

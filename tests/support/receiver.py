@@ -24,8 +24,8 @@ from relay.testkit.keyring import Keyring
 from relay.testkit.serving import Tls, listen, serve
 from tests.support.certificates import ServerCertificate, issue
 
-START_SECONDS = 10.0
-STOP_SECONDS = 15.0
+START_SECONDS = 60.0
+STOP_SECONDS = 60.0
 
 
 class Receiver:

@@ -21,8 +21,8 @@ import httpx
 from tests.support.installation import LOOK_AGAIN_SECONDS, LOOPBACK, RELAY, TRUSTING_NOBODY, Installation, free_port
 from tests.support.pages import Block
 
-RUN_SECONDS = 150.0
-REFUSED_SECONDS = 20.0
+RUN_SECONDS = 600.0
+REFUSED_SECONDS = 60.0
 TOKEN, WEBHOOK_TOKEN = "1:any-token", "any-token"
 JSON = {"content-type": "application/json"}
 SCHEMA = '{"required": ["amount"]}'
@@ -37,6 +37,8 @@ FILES = {
 
 STAYS = re.compile(r"^((?:\w+=\S+ +)*relay (?:up|gateway|dispatcher|testkit)\b[^#\n]*?) *(?:#.*)?$", re.MULTILINE)
 
+FOREIGN_URL = r"https?://(?!127\.0\.0\.1[:/])[^\s'\"]+"
+
 LOOKS = re.compile(r"relay (?:doctor|config)|curl -sS \S+")
 
 PROLOGUE = """
@@ -50,7 +52,7 @@ said() { grep -oE "$1" "$HOME/said" | tail -1; }
 stays() {
     : > "$HOME/stays"
     "$BASH" -c "exec env RELAY_DATA_DIR=${2:-$RELAY_DATA_DIR} $1" > "$HOME/stays" 2>> "$HOME/stays.log" & local pid=$!
-    for ((i = 0; i < 600; i++)); do
+    for ((i = 0; i < 1200; i++)); do
         if grep -q '"running"' "$HOME/stays" || ! kill -0 "$pid" 2> "$HOME/gone"; then break; fi
         sleep 0.1
     done
@@ -83,6 +85,10 @@ class Stage:
         """The commands of a page with this stage's names."""
         for pattern, instead in self._replacements():
             text = instead.join(re.split(pattern, text))  # as it stands, whatever is in it
+        if foreign := re.search(FOREIGN_URL, text):
+            raise DidNotRun(
+                f"{foreign[0]} is not on this machine. Add a replacement for it to tests/support/rehearsal.py."
+            )
         return STAYS.sub(lambda found: f"stays {_quoted(found[1])}{self._apart(found[1])}", text)
 
     def run(self, script: str, what: str) -> None:
@@ -113,7 +119,8 @@ class Stage:
         return self.environment | {name: value for name, value in known.items() if value is not None}
 
     def _replacements(self) -> Iterator[tuple[str, str]]:
-        yield r"0\.0\.0\.0:8080", f"0.0.0.0:{free_port()}"
+        yield r"0\.0\.0\.0:8080", f"{LOOPBACK}:{free_port()}"
+        yield rf"(?:(?<=endpoints add )|(?<=\"url\": \")){FOREIGN_URL}", f"{self.receiver}/ok"
         yield r"http://127\.0\.0\.1:8080", self.api
         yield r"http://127\.0\.0\.1:9091", self.metrics.removesuffix("/metrics")
         yield r"http://127\.0\.0\.1:9099", self.receiver

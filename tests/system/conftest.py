@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
 from urllib.parse import urlsplit, urlunsplit
+from uuid import UUID
 
 import pytest
 
@@ -20,7 +21,7 @@ from relay.embedded import EmbeddedServer
 from tests.support.cluster import Cluster
 from tests.support.database import Server
 from tests.support.github_payloads import Payload, read_payloads
-from tests.support.installation import Installation, Service
+from tests.support.installation import Installation, Service, api, eventually
 from tests.support.postgres import throwaway_server
 from tests.support.programs import Programs, find_programs
 from tests.support.receiver import Receiver
@@ -189,37 +190,147 @@ def transport(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathF
         yield {"RELAY_BROKER_URL": broker.url, "RELAY_BROKER_SWEEP_SECS": "2"}
 
 
-@dataclass(frozen=True, slots=True)
+SHARED_SETTINGS = PATIENT | {
+    "RELAY_LOG_LEVEL": "debug",
+    "RELAY_BREAKER_COOLDOWN_SECS": "0.1",
+    "RELAY_BREAKER_MAX_COOLDOWN_SECS": "0.3",
+}
+
+# Receipt ids are UUIDv7, so they sort by time. These CTEs shadow the tables of the same names.
+_OWN_ROWS = """
+    with receipts as (select * from receipts where id > '{after}'),
+         journal as (select * from journal where receipt_id > '{after}'),
+         deliveries as (select * from deliveries where receipt_id > '{after}'),
+         delivery_attempts as (select * from delivery_attempts where delivery_id in (select id from deliveries))
+"""
+
+
 class Running:
-    """An installation that runs, for all tests of a module."""
+    """One test's view of a Relay that many tests share.
+
+    The test starts with no endpoints, and `fetch`, `value` and `all_closed` see only the events that it posted.
+    Metrics, logs and API listings include earlier tests. Do not create API keys or stop the shared processes.
+    """
+
+    def __init__(self, installation: Installation, after: UUID):
+        self.installation = installation
+        self.gateways = [service for service in installation.services if service.name.startswith("gateway")]
+        self.gateway = self.gateways[0]
+        self._own_rows = _OWN_ROWS.format(after=after)
+
+    async def fetch(self, sql, *arguments):
+        return await self.installation.fetch(f"{self._own_rows} {sql}", *arguments)
+
+    async def value(self, sql, *arguments):
+        return (await self.fetch(sql, *arguments))[0][0]
+
+    async def all_closed(self, receipts, within):
+        """Wait until the test has exactly this many receipts, all closed as delivered."""
+
+        async def closed():
+            (counts,) = await self.fetch("select count(*), count(*) filter (where outcome = 'delivered') from receipts")
+            return tuple(counts) == (receipts, receipts)
+
+        await eventually(closed, within, f"{receipts} receipts closed as delivered")
+
+
+@contextmanager
+def borrowed(installation: Installation) -> Iterator[Running]:
+    """Lend a shared installation to one test. Afterward, remove the test's endpoints and stop its processes."""
+    newest = asyncio.run(installation.fetch("select id from receipts order by id desc limit 1"))
+    running = Running(installation, newest[0]["id"] if newest else UUID(int=0))
+    environment, shared = dict(installation.environment), len(installation.services)
+    try:
+        yield running
+    finally:
+        installation.environment = environment
+        statuses = [service.stop() for service in installation.services[shared:] if service.is_running()]
+        with api(running.gateway) as client:
+            while endpoints := client.get("/v1/endpoints", params={"limit": 100}).json()["data"]:
+                for endpoint in endpoints:
+                    client.delete(f"/v1/endpoints/{endpoint['id']}").raise_for_status()
+        assert not any(statuses), installation.log_tails()
+
+
+def shared_installation(request: pytest.FixtureRequest, settings: Mapping[str, str]) -> Iterator[Installation]:
+    """Yield an installation with its own database, for a fixture of module or package scope."""
+    server, template = request.getfixturevalue("database_server"), request.getfixturevalue("template_database")
+    folder = request.getfixturevalue("tmp_path_factory").mktemp("shared")
+    with fresh_database(server, template) as dsn:
+        yield from ended(Installation(folder, dsn, settings), request)
+
+
+@pytest.fixture(scope="package")
+def chat_platform() -> Iterator[Receiver]:
+    """The receiver that stands in for Telegram and Discord in `running`."""
+    with Receiver() as platform:
+        yield platform
+
+
+@pytest.fixture(scope="package")
+def shared_relay(chat_platform: Receiver, request: pytest.FixtureRequest) -> Iterator[Installation]:
+    chats = {"RELAY_TELEGRAM_URL": chat_platform.url(""), "RELAY_DISCORD_URL": chat_platform.url("/api")}
+    for installation in shared_installation(request, SHARED_SETTINGS | chats):
+        gateway, dispatcher = installation.gateway(), installation.dispatcher()
+        installation.environment["RELAY_URL"] = gateway.url
+        assert dispatcher.started
+        yield installation
+
+
+@pytest.fixture
+def running(shared_relay: Installation) -> Iterator[Running]:
+    """A shared gateway and dispatcher."""
+    with borrowed(shared_relay) as view:
+        yield view
+
+
+@pytest.fixture(scope="package")
+def shared_gateways(request: pytest.FixtureRequest) -> Iterator[Installation]:
+    for installation in shared_installation(request, PATIENT):
+        first, second = installation.gateway(), installation.gateway()
+        installation.environment["RELAY_URL"] = first.url
+        assert second.started
+        yield installation
+
+
+@pytest.fixture
+def undispatched(shared_gateways: Installation) -> Iterator[Running]:
+    """Two shared gateways and no dispatcher. A test may start dispatchers with its own settings."""
+    with borrowed(shared_gateways) as view:
+        yield view
+
+
+@dataclass(frozen=True, slots=True)
+class Production:
+    """A gateway with two workers, the default egress policy and an admin key. No dispatcher runs."""
 
     installation: Installation
     gateway: Service
+    admin_key: str
 
 
-@pytest.fixture(scope="module")
-def running(
-    database_server: Server,
-    template_database: str,
-    tmp_path_factory: pytest.TempPathFactory,
-    request: pytest.FixtureRequest,
-) -> Iterator[Running]:
-    """One gateway and one dispatcher for all tests of a module; each has endpoints and event types of its own."""
-    with fresh_database(database_server, template_database) as dsn:
-        for installation in ended(Installation(tmp_path_factory.mktemp("running"), dsn, PATIENT), request):
-            gateway = installation.gateway()
-            installation.dispatcher()
-            yield Running(installation, gateway)
+@pytest.fixture(scope="package")
+def production(request: pytest.FixtureRequest) -> Iterator[Production]:
+    for installation in shared_installation(request, {"RELAY_ALLOW_PRIVATE_ENDPOINTS": "false"}):
+        gateway = installation.gateway(workers="2")
+        with api(gateway) as client:
+            # Let the workers see anonymous access first, so that the key has to end it.
+            for _ in range(8):
+                client.get("/v1/endpoints", headers={"connection": "close"}).raise_for_status()
+            created = client.post("/v1/keys", json={"name": "admin", "scopes": ["admin"]}).raise_for_status()
+        yield Production(installation, gateway, created.json()["secret"])
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def vendors(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Vendors]:
     """The receivers around the vendors' own libraries."""
     with ExitStack() as stack:
         yield Vendors(stack, tmp_path_factory.mktemp("vendors"))
 
 
-@pytest.fixture(scope="session")
-def payloads() -> list[Payload]:
-    """What GitHub sent."""
-    return read_payloads()
+@pytest.fixture(params=[pytest.param(30, id="sample"), pytest.param(1, id="all", marks=pytest.mark.slow)])
+def payloads(request: pytest.FixtureRequest) -> list[Payload]:
+    """What GitHub sent: every 30th payload, or all of them."""
+    found = read_payloads()
+    assert len(found) > 300
+    return found[:: request.param]

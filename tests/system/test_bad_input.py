@@ -1,25 +1,24 @@
 """Bad input to a running Relay: a problem document with a stable code, never a 500, and nothing of it is stored.
 
-One installation serves the whole module; every test looks at all tables before and after.
+No dispatcher runs, so nothing connects to the URLs in these requests. The tables are compared when the module ends.
 """
 
 from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import AsyncIterator, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Any
 
 import pytest
 
 from relay.web.problems import ERRORS, ErrorCode
-from tests.support.database import Server
 from tests.support.installation import Installation, Service
+from tests.support.payload_styles import LARGEST
 from tests.support.wire import Cut, Reply, Wire, request
-from tests.system.conftest import ended, fresh_database
+from tests.system.conftest import Production, borrowed
 
-LARGEST_PAYLOAD = 65_536
 JSON = {"content-type": "application/json"}
 NOBODY = "0" * 32
 ROWS = """
@@ -80,8 +79,8 @@ EVENTS: dict[str, EventCase] = {
     "hops below zero": (JSON | {"relay-hops": "-1"}, b'{"type": "a.b"}', ErrorCode.MALFORMED),
     "nine hops": (JSON | {"relay-hops": "9"}, b'{"type": "a.b"}', ErrorCode.RELAY_LOOP),
     "hops without end": (JSON | {"relay-hops": "9" * 5_000}, b'{"type": "a.b"}', ErrorCode.RELAY_LOOP),
-    "a byte too much": (JSON, b'{"type": "a.b"}'.ljust(LARGEST_PAYLOAD + 1), ErrorCode.PAYLOAD_TOO_LARGE),
-    "far too much": (JSON, b'{"type": "a.b"}'.ljust(8 * LARGEST_PAYLOAD), ErrorCode.PAYLOAD_TOO_LARGE),
+    "a byte too much": (JSON, b'{"type": "a.b"}'.ljust(LARGEST + 1), ErrorCode.PAYLOAD_TOO_LARGE),
+    "far too much": (JSON, b'{"type": "a.b"}'.ljust(8 * LARGEST), ErrorCode.PAYLOAD_TOO_LARGE),
 }
 
 OK_URL = "http://127.0.0.1:9/hook"
@@ -151,34 +150,32 @@ URLS: dict[str, str] = {
     "an empty one": "",
     "no url": "not a url",
     "a path": "/hook",
-    "no scheme": "//example.com/hook",
+    "no scheme": "//localhost/hook",
     "no host": "http://",
-    "another scheme": "ftp://example.com/",
+    "another scheme": "ftp://localhost/",
     "a script": "javascript:alert(1)",
     "a file": "file:///etc/passwd",
-    "a user": "http://user:password@example.com/",
+    "a user": "http://user:password@localhost/",
     "half an address": "http://[::1/",
-    "a port past the last": "http://example.com:99999/",
-    "a port that is no number": "http://example.com:http/",
-    "a space": "http://exa mple.com/",
-    "a line break": "http://example.com/\r\nX-A: 1",
-    "a zero character": "http://example.com/\0",
+    "a port past the last": "http://localhost:99999/",
+    "a port that is no number": "http://localhost:http/",
+    "a space": "http://local host/",
+    "a line break": "http://localhost/\r\nX-A: 1",
+    "a zero character": "http://localhost/\0",
     "an address past the last": "http://256.256.256.256/",
     "a host without end": f"http://{'a' * 5_000}.example/",
 }
 
-PRIVATE_URLS: dict[str, str] = {
-    "plain http": "http://example.com/",
-    "another port": "https://example.com:22/",
-    "loopback": "https://127.0.0.1/",
-    "loopback as a number": "https://2130706433/",
-    "loopback in short": "https://0x7f.1/",
-    "loopback in octal": "https://0177.0.0.1/",
-    "loopback, version 6": "https://[::1]/",
-    "loopback, mapped": "https://[::ffff:127.0.0.1]/",
-    "this machine": "https://0.0.0.0/",
-    "a private network": "https://10.0.0.1/",
-    "the metadata of clouds": "https://169.254.169.254/latest/meta-data",
+PRIVATE_URLS: dict[str, tuple[str, str]] = {
+    "plain http": ("http://localhost/", "scheme"),
+    "another port": ("https://localhost:22/", "port"),
+    "loopback": ("https://127.0.0.1/", "loopback"),
+    "loopback as a number": ("https://2130706433/", "host"),
+    "loopback in short": ("https://0x7f.1/", "host"),
+    "loopback in octal": ("https://0177.0.0.1/", "host"),
+    "loopback, version 6": ("https://[::1]/", "loopback"),
+    "loopback, mapped": ("https://[::ffff:127.0.0.1]/", "loopback"),
+    "this machine": ("https://0.0.0.0/", "unspecified"),
 }
 
 UNKNOWN: dict[str, tuple[str, str, ErrorCode]] = {
@@ -226,36 +223,12 @@ def each(cases: Mapping[str, Any]) -> pytest.MarkDecorator:
 
 
 @pytest.fixture(scope="module")
-def shared(
-    database_server: Server,
-    template_database: str,
-    tmp_path_factory: pytest.TempPathFactory,
-    request: pytest.FixtureRequest,
-) -> Iterator[Installation]:
-    with fresh_database(database_server, template_database) as dsn:
-        folder = tmp_path_factory.mktemp("shared")
-        yield from ended(
-            Installation(folder, dsn, {"RELAY_MAX_PAYLOAD_BYTES": str(LARGEST_PAYLOAD)}),
-            request,
-        )
-
-
-@pytest.fixture(scope="module")
-def gateway(shared: Installation) -> Service:
-    return shared.gateway()
-
-
-@pytest.fixture(scope="module")
-def strict_gateway(shared: Installation) -> Service:
-    """A gateway as in production: endpoints have to be public."""
-    return shared.gateway(allow_private_endpoints="false")
-
-
-@pytest.fixture(autouse=True)
-async def nothing_is_stored(shared: Installation) -> AsyncIterator[None]:
-    before = await shared.fetch(ROWS)
-    yield
-    assert await shared.fetch(ROWS) == before
+def gateway(shared_gateways: Installation) -> Iterator[Service]:
+    """A gateway that must not store anything from this module's requests."""
+    with borrowed(shared_gateways) as running:
+        before = asyncio.run(shared_gateways.fetch(ROWS))
+        yield running.gateway
+        assert asyncio.run(shared_gateways.fetch(ROWS)) == before
 
 
 async def ask(service: Service, data: bytes) -> Reply:
@@ -311,9 +284,15 @@ async def test_a_bad_url_is_refused_with_a_reason(gateway: Service, case: str) -
 
 
 @each(PRIVATE_URLS)
-async def test_a_url_that_is_not_public_is_refused_unless_allowed(strict_gateway: Service, case: str) -> None:
-    reply = await create(strict_gateway, json.dumps({"url": case}).encode())
+async def test_a_url_that_is_not_public_is_refused_unless_allowed(
+    production: Production, case: tuple[str, str]
+) -> None:
+    url, reason = case
+    headers = JSON | {"authorization": f"Bearer {production.admin_key}"}
+    body = json.dumps({"url": url}).encode()
+    reply = await ask(production.gateway, request("POST", "/v1/endpoints", headers=headers, body=body))
     assert_problem(reply, ErrorCode.URL_REFUSED)
+    assert reply.json()["reason"] == reason
 
 
 @each(UNKNOWN)
@@ -351,7 +330,7 @@ async def test_what_is_no_request_is_refused_and_the_connection_closed(gateway: 
     ],
 )
 async def test_a_body_that_never_ends_is_refused_soon_after_the_limit(gateway: Service, call: str) -> None:
-    """Case C149: the answer comes while the body goes on, and then the connection is closed."""
+    """The answer comes while the body goes on, and then the connection is closed."""
     head = f"{call} HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ntransfer-encoding: chunked\r\n\r\n"
     chunk = b"4000\r\n" + b" " * 0x4000 + b"\r\n"
     # a batch's limit, the 32 MiB that are read in vain, and socket buffers that Linux lets grow to 36 MiB

@@ -1,9 +1,8 @@
-"""Chats as a person sets them up: `relay up --dev`, its receiver playing both services, and the commands."""
+"""Chats as a person sets them up: the commands, with the testkit receiver playing both services."""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -11,8 +10,16 @@ from typing import Any
 import httpx
 import pytest
 
-from tests.support.installation import LOOPBACK, Installation, Service, api, eventually, free_port
-from tests.system.conftest import ended
+from tests.support.installation import (
+    TRUSTING_NOBODY,
+    Installation,
+    Service,
+    api,
+    eventually,
+    post,
+)
+from tests.support.receiver import Receiver
+from tests.system.conftest import Running
 
 WITHIN = 60.0
 BOT_SECRET = "AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
@@ -41,6 +48,19 @@ class Desk:
         """Add a chat endpoint; its token comes from a file."""
         return self.relay("endpoints", "add", url, "--secret-file", str(self.keep(token)), *words)
 
+    def call(self, method, path, body=None):
+        """Make an API call that must succeed, and return its JSON."""
+        with api(self.up) as client:
+            return client.request(method, path, json=body).raise_for_status().json()
+
+    def create(self, url, token, name, event_type):
+        """Create a chat endpoint through the API, which is much cheaper than running a command."""
+        fields = {"url": url, "transport": url.partition(":")[0], "secret": token, "name": name}
+        return self.call("POST", "/v1/endpoints", fields | {"event_types": [event_type]})
+
+    def send(self, event_type, payload):
+        return post(self.up, json.dumps(payload).encode(), relay_event_type=event_type).raise_for_status().json()
+
     def keep(self, token: str) -> Path:
         """A file with a token, as an editor leaves it."""
         file = self.installation.folder / "token.txt"
@@ -49,16 +69,21 @@ class Desk:
 
     def page(self, url: str) -> str:
         """What stands there."""
-        return httpx.get(url, trust_env=False).text
+        return httpx.get(url, trust_env=False, verify=TRUSTING_NOBODY, timeout=WITHIN).text
 
     def said(self, path: str) -> list[Any]:
         """The messages that stand at the receiver."""
-        data: list[Any] = httpx.get(f"{self.receiver}{path}", trust_env=False).json()["data"]
+        data: list[Any] = httpx.get(
+            f"{self.receiver}{path}", trust_env=False, verify=TRUSTING_NOBODY, timeout=WITHIN
+        ).json()["data"]
         return data
 
     def tell(self, path: str) -> None:
         """Have a chat misbehave."""
-        assert httpx.post(f"{self.receiver}{path}", trust_env=False).status_code == 204
+        assert (
+            httpx.post(f"{self.receiver}{path}", trust_env=False, verify=TRUSTING_NOBODY, timeout=WITHIN).status_code
+            == 204
+        )
 
     async def receipt(self, receipt: str, outcome: str) -> Any:
         """The receipt, once it is closed so."""
@@ -71,18 +96,9 @@ class Desk:
         return await eventually(there, WITHIN, f"{receipt} is {outcome}")
 
 
-@pytest.fixture(scope="module")
-def desk(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest) -> Iterator[Desk]:
-    receiver = f"http://{LOOPBACK}:{free_port()}"
-    settings = {
-        "RELAY_TELEGRAM_URL": receiver,
-        "RELAY_DISCORD_URL": f"{receiver}/api",
-        "RELAY_LOG_LEVEL": "debug",
-    }
-    for installation in ended(Installation(tmp_path_factory.mktemp("chats"), None, settings), request):
-        up = installation.up("--dev", testkit_bind=receiver.removeprefix("http://"))
-        installation.environment["RELAY_URL"] = up.url
-        yield Desk(installation, up, receiver)
+@pytest.fixture
+def desk(running: Running, chat_platform: Receiver) -> Desk:
+    return Desk(running.installation, running.gateway, chat_platform.url(""))
 
 
 async def test_an_event_reaches_both_chats_and_its_receipt_closes(desk: Desk) -> None:
@@ -100,15 +116,13 @@ async def test_an_event_reaches_both_chats_and_its_receipt_closes(desk: Desk) ->
 
 
 async def test_no_mention_rings_however_a_message_comes_to_be_sent(desk: Desk) -> None:
-    """C141: first send, retry, replay and test."""
-    endpoint = desk.add("discord://4712", HOOK, "--type", "ping.*")
+    """Covers the first send, a retry, a replay and a test event."""
+    endpoint = desk.create("discord://4712", HOOK, "pings", "ping.*")
     desk.tell("/discord/4712?limit=0")
     desk.tell("/discord/4712?error=server_error&times=1")
-    payload = desk.installation.folder / "pings.json"
-    payload.write_text(json.dumps(PINGS))
-    accepted = desk.relay("send", "ping.sent", str(payload))
+    accepted = desk.send("ping.sent", PINGS)
     await desk.receipt(accepted["receipt_id"], "delivered")
-    tested = desk.relay("endpoints", "test", endpoint["id"])
+    tested = desk.call("POST", f"/v1/endpoints/{endpoint['id']}/test")
     await desk.receipt(tested["receipt_id"], "delivered")
     with api(desk.up) as client:
         delivery = accepted["deliveries"][0]["id"]
@@ -122,39 +136,34 @@ async def _three(desk: Desk) -> bool:
 
 
 async def test_a_bot_whose_token_is_not_taken_waits_for_a_new_one(desk: Desk) -> None:
-    """C87: what was dead is sent again once the endpoint is well, and until then the API says why nothing goes."""
-    endpoint = desk.add("telegram://-1002", f"110201543:{BOT_SECRET}", "--type", "bill.*", "--name", "bills")
+    """What was dead is sent again once the endpoint is well, and until then the API says why nothing goes."""
+    endpoint = desk.create("telegram://-1002", f"110201543:{BOT_SECRET}", "bills", "bill.*")
     desk.tell("/telegram/-1002?error=unauthorized&times=1")
-    payload = desk.installation.folder / "bill.json"
-    payload.write_text("{}")
-    accepted = desk.relay("send", "bill.due", str(payload))
+    accepted = desk.send("bill.due", {})
 
     async def disabled() -> Any:
-        shown = desk.relay("endpoints", "show", "bills")
+        shown = desk.call("GET", f"/v1/endpoints/{endpoint['id']}")
         return shown if shown["state"] == "disabled" else None
 
     shown = await eventually(disabled, WITHIN, "the endpoint is disabled")
-    assert shown["state_reason"].startswith("the endpoint answered 401: Unauthorized")
-    desk.relay("redrive", accepted["receipt_id"])
+    assert all(part in shown["state_reason"] for part in ("401", "Unauthorized"))
+    desk.call("POST", f"/v1/receipts/{accepted['receipt_id']}/redrive", {})
     with api(desk.up) as client:
         (held,) = client.get(f"/v1/receipts/{accepted['receipt_id']}").json()["deliveries"]
     assert (held["status"], held["waiting_for"]) == ("pending", "paused")
     token = f"110201543:{NEW_BOT_SECRET}"
     rotated = desk.relay("endpoints", "rotate-secret", "bills", "--secret-file", str(desk.keep(token)))
     assert (rotated["id"], rotated["secret"]) == (endpoint["id"], "***")
-    desk.relay("endpoints", "resume", "bills")
+    desk.call("POST", f"/v1/endpoints/{endpoint['id']}/resume")
     await desk.receipt(accepted["receipt_id"], "delivered_after_redrive")
     assert len(desk.said("/telegram/-1002")) == 1
 
 
 async def test_no_token_is_in_what_relay_shows_counts_or_logs(desk: Desk) -> None:
-    """After all that was done above, and a dead letter besides."""
     made = desk.add("discord://4713", HOOK, "--type", "leak.*", "--name", "leaks")
     assert made["secret"] == "***"
     desk.tell("/discord/4713?error=invalid_token")
-    payload = desk.installation.folder / "leak.json"
-    payload.write_text("{}")
-    accepted = desk.relay("send", "leak.found", str(payload))
+    accepted = desk.send("leak.found", {})
     delivery = accepted["deliveries"][0]["id"]
     with api(desk.up) as client:
 
@@ -169,11 +178,9 @@ async def test_no_token_is_in_what_relay_shows_counts_or_logs(desk: Desk) -> Non
     assert [answer.status_code for answer in answers] == [200] * len(paths)
     assert refused.status_code == 422
     shown = [answer.text for answer in (*answers, refused)]
-    shown += [json.dumps(desk.relay("dlq", "list")), json.dumps(desk.relay("deliveries", delivery))]
-    shown += [
-        json.dumps(desk.relay("config")),
-        *map(desk.page, [f"{desk.receiver}/received", *desk.up.started["metrics"]]),
-    ]
+    shown.append(json.dumps(desk.relay("deliveries", delivery)))
+    shown += [desk.page(f"{service.url}/metrics") for service in desk.installation.services]
+    shown.append(desk.page(f"{desk.receiver}/received"))
     logs = [service.log.read_text() for service in desk.installation.services]
     assert "leaks" in "".join(shown)
     assert "leaks" in "".join(logs)

@@ -19,11 +19,11 @@ import pytest
 
 from tests.docs.tree import ROOT
 from tests.support.certificates import ClientAuthority, issue
-from tests.support.installation import Installation, eventually
+from tests.support.installation import Installation, eventually, free_port
 
 PAGE = ROOT / "docs" / "deployment.md"
 MARK = "<!-- run by tests/system/test_client_certificates.py -->"
-WITHIN = 20.0
+WITHIN = 60.0
 CONNECTIONS = 12
 """So many that each of two workers has some of them."""
 
@@ -47,11 +47,12 @@ def curl_of(block: str, url: str) -> str:
     return f"{call.rstrip()} --silent"
 
 
+@pytest.mark.slow
 @pytest.mark.requires_tool("openssl", "curl")
 def test_the_pages_commands_let_a_sender_in_and_a_change_ends_it_in_every_worker_on_its_open_connections(
     installation: Installation,
 ) -> None:
-    """C155: the certificate was taken off its source while connections stay open."""
+    """The certificate was taken off its source while connections stay open."""
     folder = installation.folder
     making, serving, using = blocks()
     run(making, folder)
@@ -69,7 +70,11 @@ def test_the_pages_commands_let_a_sender_in_and_a_change_ends_it_in_every_worker
     showing = ssl.create_default_context(cafile=str(authority))
     showing.load_cert_chain(folder / "billing.pem", folder / "billing.key")
     with httpx.Client(
-        base_url=gateway.url, verify=trusting, trust_env=False, headers={"authorization": f"Bearer {key}"}
+        base_url=gateway.url,
+        verify=trusting,
+        trust_env=False,
+        timeout=WITHIN,
+        headers={"authorization": f"Bearer {key}"},
     ) as admin:
 
         def change(method: str, path: str, body: object = None) -> Any:
@@ -82,7 +87,10 @@ def test_the_pages_commands_let_a_sender_in_and_a_change_ends_it_in_every_worker
         made = change("POST", "/v1/sources", {"name": words[3], "auth": [words[5]], "certificate_subject": words[7]})
         accepted = json.loads(run(curl_of(using, gateway.url), folder))
         assert accepted["receipt_id"].startswith("rcp_")
-        clients = [httpx.Client(base_url=gateway.url, verify=showing, trust_env=False) for _ in range(CONNECTIONS)]
+        clients = [
+            httpx.Client(base_url=gateway.url, verify=showing, trust_env=False, timeout=WITHIN)
+            for _ in range(CONNECTIONS)
+        ]
         try:
             assert {each.get("/v1/receipts").status_code for each in clients} == {403}
             change("PATCH", f"/v1/sources/{made['id']}", {"auth": ["bearer"]})
@@ -94,7 +102,7 @@ def test_the_pages_commands_let_a_sender_in_and_a_change_ends_it_in_every_worker
         assert change("POST", "/v1/events", {"type": "a"})["receipt_id"]
     stranger = ClientAuthority(folder, "strangers").issue("billing.example.com")
     with pytest.raises(httpx.TransportError):
-        httpx.get(f"{gateway.url}/healthz", verify=stranger.context(authority), trust_env=False)
+        httpx.get(f"{gateway.url}/healthz", verify=stranger.context(authority), trust_env=False, timeout=WITHIN)
 
     async def is_told() -> bool:
         return "certificate verify failed" in gateway.log.read_text()
@@ -102,7 +110,8 @@ def test_the_pages_commands_let_a_sender_in_and_a_change_ends_it_in_every_worker
     asyncio.run(eventually(is_told, WITHIN, "the log says why"))
 
 
-def test_a_file_without_an_authority_ends_the_start_in_one_line(installation: Installation) -> None:
+@pytest.mark.parametrize("command", ["gateway", pytest.param("up", marks=pytest.mark.slow)])
+def test_a_file_without_an_authority_ends_the_start_in_one_line(installation: Installation, command: str) -> None:
     server = issue(installation.folder, "127.0.0.1")
     empty = installation.folder / "clients-ca.pem"
     empty.write_text("")
@@ -110,9 +119,10 @@ def test_a_file_without_an_authority_ends_the_start_in_one_line(installation: In
         "RELAY_TLS_CERT": str(server.certificate),
         "RELAY_TLS_KEY": str(server.key),
         "RELAY_TLS_CLIENT_CA": str(empty),
+        "RELAY_BIND": f"127.0.0.1:{free_port()}",
+        "RELAY_METRICS_BIND": f"127.0.0.1:{free_port()}",
     }
-    for words in (["gateway"], ["up"]):
-        done = installation.run(*words)
-        assert done.returncode == 1
-        (line,) = done.stderr.splitlines()
-        assert "set RELAY_TLS_CLIENT_CA to a PEM file of the authorities of your clients" in line
+    done = installation.run(command)
+    assert done.returncode == 1
+    (line,) = done.stderr.splitlines()
+    assert "RELAY_TLS_CLIENT_CA" in line

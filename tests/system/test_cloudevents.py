@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 from typing import Any
+from uuid import uuid4
 
 import pytest
 from cloudevents.core.bindings import http
@@ -16,10 +17,11 @@ from cloudevents.core.v1.event import CloudEvent
 from relay.domain.trace import read_traceparent
 from relay.testkit.arrivals import Arrival
 from tests.support.gate import Gate
-from tests.support.installation import Installation, Service, add_endpoint, api
+from tests.support.installation import Service, add_endpoint, api
 from tests.support.receiver import Receiver
+from tests.system.conftest import Running
 
-DELIVERED_SECONDS = 30.0
+DELIVERED_SECONDS = 60.0
 
 TRACE_ID = "4bf92f3577b34da6a3ce929d0e0e4736"
 PARENT = f"00-{TRACE_ID}-00f067aa0ba902b7-01"
@@ -53,6 +55,12 @@ def post(service: Service, message: HTTPMessage, **headers: str) -> dict[str, An
     return answer
 
 
+def new_message() -> HTTPMessage:
+    """Return an event with a new id, because Relay treats a repeated id as a retry."""
+    event = EVENTS["json"]
+    return http.to_binary_event(CloudEvent({**event.get_attributes(), "id": str(uuid4())}, event.get_data()))
+
+
 def as_received(arrival: Arrival) -> CloudEvent:
     """What the SDK makes of a delivery, by the mode that its content type names."""
     assert arrival.body is not None
@@ -63,12 +71,10 @@ def as_received(arrival: Arrival) -> CloudEvent:
     return read
 
 
-@pytest.mark.usefixtures("patient")
 async def test_what_the_sdk_emits_in_both_modes_it_reads_from_the_delivery_as_it_was(
-    installation: Installation, receiver: Receiver
+    running: Running, receiver: Receiver
 ) -> None:
-    gateway = installation.gateway()
-    installation.dispatcher()
+    gateway = running.gateway
     add_endpoint(gateway, receiver.url())
     sent: dict[str, tuple[CloudEvent, HTTPMessage]] = {}
     for number, (event, emit) in enumerate((event, emit) for event in EVENTS.values() for emit in EMITTERS.values()):
@@ -82,7 +88,7 @@ async def test_what_the_sdk_emits_in_both_modes_it_reads_from_the_delivery_as_it
         again = post(gateway, message)
         assert again == answer
 
-    await installation.all_closed(len(sent), DELIVERED_SECONDS)
+    await running.all_closed(len(sent), DELIVERED_SECONDS)
     arrived = receiver.received()
     assert len(arrived) == len(sent)
     for arrival in arrived:
@@ -96,18 +102,16 @@ async def test_what_the_sdk_emits_in_both_modes_it_reads_from_the_delivery_as_it
         assert came == {name: value for name, value in message.headers.items() if name.startswith("ce-")}
 
 
-@pytest.mark.usefixtures("patient")
-async def test_a_trace_goes_on_in_each_attempt_with_a_parent_of_its_own(installation: Installation) -> None:
+async def test_a_trace_goes_on_in_each_attempt_with_a_parent_of_its_own(running: Running) -> None:
     async with Gate() as gate:
-        gateway = installation.gateway()
-        installation.dispatcher()
+        gateway = running.gateway
         add_endpoint(gateway, gate.url)
-        post(gateway, http.to_binary_event(EVENTS["json"]), traceparent=PARENT, tracestate=STATE)
+        post(gateway, new_message(), traceparent=PARENT, tracestate=STATE)
         first = await gate.visit(DELIVERED_SECONDS)
         first.answer(500)
         second = await gate.visit(DELIVERED_SECONDS)
         second.answer(200)
-        await installation.all_closed(1, DELIVERED_SECONDS)
+        await running.all_closed(1, DELIVERED_SECONDS)
 
     parents = [read_traceparent(visit.headers["traceparent"]) for visit in (first, second)]
     assert [(parent.trace_id, parent.flags) for parent in parents if parent] == [(TRACE_ID, 1)] * 2
@@ -115,12 +119,8 @@ async def test_a_trace_goes_on_in_each_attempt_with_a_parent_of_its_own(installa
     assert [visit.headers["tracestate"] for visit in (first, second)] == [STATE] * 2
 
 
-@pytest.mark.usefixtures("patient")
-async def test_events_of_a_batch_go_on_in_the_trace_of_their_request(
-    installation: Installation, receiver: Receiver
-) -> None:
-    gateway = installation.gateway()
-    installation.dispatcher()
+async def test_events_of_a_batch_go_on_in_the_trace_of_their_request(running: Running, receiver: Receiver) -> None:
+    gateway = running.gateway
     add_endpoint(gateway, receiver.url())
     payloads = [b'{ "n":1.0 }', b'"\\ud800"', b"[1e400]"]
     elements = b",".join(b'{"type":"a","event_id":"e%d","payload":%b}' % each for each in enumerate(payloads))
@@ -129,7 +129,7 @@ async def test_events_of_a_batch_go_on_in_the_trace_of_their_request(
         reply = client.post("/v1/events/batch", content=b"[%b]" % elements, headers=headers)
     assert reply.status_code == 202
 
-    await installation.all_closed(3, DELIVERED_SECONDS)
+    await running.all_closed(3, DELIVERED_SECONDS)
     arrived = sorted(receiver.received(), key=lambda arrival: arrival.header("relay-event-id") or "")
     assert [arrival.body for arrival in arrived] == payloads
     assert {arrival.header("content-type") for arrival in arrived} == {"application/json"}
@@ -139,16 +139,12 @@ async def test_events_of_a_batch_go_on_in_the_trace_of_their_request(
     assert {arrival.header("tracestate") for arrival in arrived} == {STATE}
 
 
-@pytest.mark.usefixtures("patient")
 @pytest.mark.parametrize("traceparent", ["00-0-0-00", f"00-{'0' * 32}-00f067aa0ba902b7-01", "ff" + PARENT[2:]])
-async def test_an_invalid_trace_is_not_continued(
-    installation: Installation, receiver: Receiver, traceparent: str
-) -> None:
-    gateway = installation.gateway()
-    installation.dispatcher()
+async def test_an_invalid_trace_is_not_continued(running: Running, receiver: Receiver, traceparent: str) -> None:
+    gateway = running.gateway
     add_endpoint(gateway, receiver.url())
-    post(gateway, http.to_binary_event(EVENTS["json"]), traceparent=traceparent, tracestate=STATE)
-    await installation.all_closed(1, DELIVERED_SECONDS)
+    post(gateway, new_message(), traceparent=traceparent, tracestate=STATE)
+    await running.all_closed(1, DELIVERED_SECONDS)
     (arrival,) = receiver.received()
     parent = read_traceparent(arrival.header("traceparent") or "")
     assert parent is not None

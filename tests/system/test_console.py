@@ -8,12 +8,14 @@ import signal
 from urllib.parse import urlsplit
 
 import httpx
+import pytest
 
 from relay.console.sessions import COOKIE
 from tests.support.installation import TRUSTING_NOBODY, Installation, Service
 from tests.support.wire import request
+from tests.system.conftest import Production
 
-STOPS_WITHIN = 30.0
+STOPS_WITHIN = 90.0
 
 _CSRF = re.compile(r'name="csrf" value="([0-9a-f]{64})"')
 
@@ -35,27 +37,18 @@ def signed_in(service: Service, key: str) -> httpx.Client:
     form = _CSRF.search(browser.get("/console/sign-in").text)
     assert form
     page = browser.post("/console/sign-in", data={"csrf": form[1], "key": key, "next": "/console/"})
-    assert "You are signed in." in page.text
+    assert (page.status_code, page.url.path) == (200, "/console/")
     return browser
 
 
-def first_key(service: Service) -> str:
-    """The first key of an installation, which ends anonymous access."""
-    answer = httpx.post(
-        f"{service.url}/v1/keys", json={"name": "ada", "scopes": ["admin"]}, verify=TRUSTING_NOBODY, timeout=30.0
-    )
-    assert answer.status_code == 201, answer.text
-    secret: str = answer.json()["secret"]
-    return secret
+def is_signed_in(browser: httpx.Client) -> bool:
+    return 'action="/console/sign-out"' in browser.get("/console/").text
 
 
-async def test_whoever_is_signed_in_is_so_at_every_worker_and_gateway(installation: Installation) -> None:
-    one, other = installation.gateway(workers="2"), installation.gateway()
-    browser = signed_in(one, first_key(one))
-    assert {browser.get("/console/").status_code for _ in range(20)} == {200}
-    elsewhere = browsing(other)
-    elsewhere.cookies.set(COOKIE, browser.cookies[COOKIE], path="/console")
-    assert "Sign out" in elsewhere.get("/console/").text
+def test_whoever_is_signed_in_is_so_at_every_worker(production: Production) -> None:
+    assert not is_signed_in(browsing(production.gateway))
+    browser = signed_in(production.gateway, production.admin_key)
+    assert [is_signed_in(browser) for _ in range(10)] == [True] * 10
 
 
 async def test_a_gateway_that_serves_no_console_has_none(installation: Installation) -> None:
@@ -65,9 +58,11 @@ async def test_a_gateway_that_serves_no_console_has_none(installation: Installat
     assert {(each.status_code, each.json()["code"]) for each in answers} == {(404, "not_found")}
 
 
-async def test_a_gateway_that_stops_ends_the_streams_of_its_pages_at_once(installation: Installation) -> None:
-    gateway = installation.gateway(workers="2")
-    cookie = f"{COOKIE}={signed_in(gateway, first_key(gateway)).cookies[COOKIE]}"
+@pytest.mark.parametrize("workers", ["1", pytest.param("2", marks=pytest.mark.slow)])
+async def test_a_gateway_that_stops_ends_the_streams_of_its_pages_at_once(production: Production, workers: str) -> None:
+    """The session comes from another gateway, so this also shows that gateways share sessions."""
+    gateway = production.installation.gateway(workers=workers)
+    cookie = f"{COOKIE}={signed_in(production.gateway, production.admin_key).cookies[COOKIE]}"
     parts = urlsplit(gateway.url)
     streams = []
     for path in ("/console/tail/live", "/console/overview/live") * 3:

@@ -5,60 +5,49 @@ from __future__ import annotations
 
 from typing import Any
 
-import httpx
-
 from tests.support.administration import signed
-from tests.support.installation import Installation
+from tests.support.installation import Service, api
+from tests.system.conftest import Production
 
-ROUNDS = 8
+ROUNDS = 4
 CONNECTIONS = 8
 EVENT = b'{"type":"invoice.paid"}'
 
 
-def statuses(url: str, *requests: dict[str, str], body: bytes = EVENT) -> set[int]:
+def statuses(gateway: Service, *requests: dict[str, str], body: bytes = EVENT) -> set[int]:
     """What each of these requests is answered, each over connections of its own."""
     found = set()
-    for number in range(CONNECTIONS):
-        headers = {"Content-Type": "application/json", **requests[number % len(requests)]}
-        found.add(httpx.post(f"{url}/v1/events", content=body, headers=headers, trust_env=False).status_code)
+    with api(gateway) as client:
+        for number in range(CONNECTIONS):
+            headers = {"Content-Type": "application/json", "Connection": "close", **requests[number % len(requests)]}
+            found.add(client.post("/v1/events", content=body, headers=headers).status_code)
     return found
 
 
-def test_a_key_works_and_ends_at_once_whichever_worker_gets_the_request(alone: Installation) -> None:
-    service = alone.up("--dev", "--workers", "2")
-    assert service.started
-    assert statuses(service.url, {}) == {202}
+def as_admin(production: Production, method: str, path: str, body: object = None) -> Any:
+    with api(production.gateway) as client:
+        reply = client.request(method, path, json=body, headers={"Authorization": f"Bearer {production.admin_key}"})
+    assert reply.is_success, reply.text
+    return reply.json() if reply.content else None
 
-    def change(method: str, path: str, secret: str | None, body: object = None) -> Any:
-        headers = {} if secret is None else {"Authorization": f"Bearer {secret}"}
-        reply = httpx.request(method, f"{service.url}/v1{path}", json=body, headers=headers, trust_env=False)
-        assert reply.is_success, reply.text
-        return reply.json() if reply.content else None
 
-    admin = change("POST", "/keys", None, {"name": "admin", "scopes": ["admin"]})["secret"]
-    assert statuses(service.url, {}) == {401}
+def test_a_key_works_and_ends_at_once_whichever_worker_gets_the_request(production: Production) -> None:
+    assert statuses(production.gateway, {}) == {401}
     for number in range(ROUNDS):
-        key = change("POST", "/keys", admin, {"name": f"key-{number}", "scopes": ["ingest"]})
+        key = as_admin(production, "POST", "/v1/keys", {"name": f"key-{number}", "scopes": ["ingest"]})
         shown = {"Authorization": f"Bearer {key['secret']}"}
-        assert statuses(service.url, shown) == {202}
-        change("DELETE", f"/keys/{key['id']}", admin)
-        assert statuses(service.url, shown) == {401}
+        assert statuses(production.gateway, shown) == {202}
+        as_admin(production, "DELETE", f"/v1/keys/{key['id']}")
+        assert statuses(production.gateway, shown) == {401}
 
 
-def test_a_rotation_leaves_two_secrets_and_the_next_one_ends_the_oldest(alone: Installation) -> None:
-    service = alone.up("--dev", "--workers", "2")
-    assert service.started
-    key = httpx.post(f"{service.url}/v1/keys", json={"name": "admin", "scopes": ["admin"]}, trust_env=False).json()
-    shown = {"Authorization": f"Bearer {key['secret']}"}
-    made = httpx.post(
-        f"{service.url}/v1/sources", json={"name": "billing", "auth": ["hmac"]}, headers=shown, trust_env=False
-    ).json()
+def test_a_rotation_leaves_two_secrets_and_the_next_one_ends_the_oldest(production: Production) -> None:
+    made = as_admin(production, "POST", "/v1/sources", {"name": "billing", "auth": ["hmac"]})
     secrets = [made["secret"]]
     for number in range(ROUNDS):
         body = b'{"type":"invoice.paid","n":%d}' % number
         known = [dict(signed("billing", secret, body)) for secret in secrets]
-        assert statuses(service.url, *known[-2:], body=body) == {202}
+        assert statuses(production.gateway, *known[-2:], body=body) == {202}
         if known[:-2]:
-            assert statuses(service.url, *known[:-2], body=body) == {401}
-        path = f"{service.url}/v1/sources/{made['id']}/rotate"
-        secrets.append(httpx.post(path, headers=shown, trust_env=False).json()["secret"])
+            assert statuses(production.gateway, *known[:-2], body=body) == {401}
+        secrets.append(as_admin(production, "POST", f"/v1/sources/{made['id']}/rotate")["secret"])

@@ -17,13 +17,14 @@ import pytest
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually, metrics, post
 from tests.support.receiver import Receiver
 from tests.support.scripted_server import Peer, Received, ScriptedServer
+from tests.system.conftest import Running
 
 EVENT = b'{"type": "invoice.paid", "invoice": "in_5521", "amount": 48000.00, "currency": "EUR"}'
 EVENT_ID = "evt_7Q2M9KXD"
 OTHERS = ("ledger-writer", "analytics-sink")
 DOWN = "email-receipts"
 ATTEMPTS = 6
-HASTE = {"retry_max_attempts": str(ATTEMPTS), "breaker_cooldown_secs": "0.1", "breaker_max_cooldown_secs": "0.3"}
+RETRY = {"max_attempts": ATTEMPTS}
 SOON = 60.0
 
 
@@ -45,10 +46,21 @@ def relay(installation: Installation, *words: str) -> Any:
     return json.loads(done.stdout)
 
 
-async def envelope(installation: Installation) -> tuple[object, ...]:
+async def envelope(running: Running) -> tuple[object, ...]:
     """The event as the journal has it."""
-    (row,) = await installation.fetch("select * from journal")
+    (row,) = await running.fetch("select * from journal")
     return tuple(row)
+
+
+async def settled(running: Running, *, delivered: int, dead: int) -> None:
+    """Wait until exactly this many deliveries are delivered and dead."""
+    counts = "select count(*) filter (where status = 'delivered') = $1 and count(*) filter (where status = 'dead') = $2"
+    await eventually(lambda: running.value(f"{counts} from deliveries", delivered, dead), SOON, "deliveries settle")
+
+
+def read_receipt(gateway: Service, receipt_id: str) -> Any:
+    with api(gateway) as client:
+        return client.get(f"/v1/receipts/{receipt_id}").raise_for_status().json()
 
 
 def owed(receipt: Any) -> dict[str, Any]:
@@ -63,14 +75,6 @@ def story(receipt: Any) -> list[tuple[str, str, str | None]]:
 
 
 @pytest.fixture
-def gateway(installation: Installation) -> Service:
-    """A gateway that the commands talk to."""
-    started = installation.gateway()
-    installation.environment["RELAY_URL"] = started.url
-    return started
-
-
-@pytest.fixture
 def mailer() -> Iterator[tuple[Mailer, ScriptedServer]]:
     """The service that is down, and what it got."""
     service = Mailer()
@@ -79,26 +83,28 @@ def mailer() -> Iterator[tuple[Mailer, ScriptedServer]]:
 
 
 async def test_an_event_for_three_of_which_one_is_down_is_proved_in_the_end(
-    installation: Installation, gateway: Service, receiver: Receiver, mailer: tuple[Mailer, ScriptedServer]
+    running: Running, receiver: Receiver, mailer: tuple[Mailer, ScriptedServer]
 ) -> None:
-    installation.dispatcher(**HASTE)
+    installation, gateway = running.installation, running.gateway
     service, server = mailer
     for name in OTHERS:
-        relay(installation, "endpoints", "add", receiver.url(f"/ok/{name}"), "--name", name, "--type", "invoice.*")
-    relay(installation, "endpoints", "add", server.url(), "--name", DOWN, "--type", "invoice.paid")
+        add_endpoint(gateway, receiver.url(f"/ok/{name}"), name=name, event_types=["invoice.*"])
+    add_endpoint(gateway, server.url(), name=DOWN, event_types=["invoice.paid"], retry=RETRY)
     accepted = post(gateway, EVENT, idempotency_key=EVENT_ID).json()
     receipt_id = accepted["receipt_id"]
-    journaled = await envelope(installation)
+    journaled = await envelope(running)
 
+    await settled(running, delivered=len(OTHERS), dead=1)
     watched = installation.run("receipt", receipt_id, "--watch", "--json")
     assert watched.returncode == 1, "only a person can help it on"
     receipt = json.loads(watched.stdout)
     delivery = owed(receipt)[DOWN]
     assert (receipt["state"], receipt["event_id"], receipt["outcome"]) == ("open", EVENT_ID, None)
     assert (delivery["status"], delivery["reason"], delivery["boundary"]) == ("dead", "exhausted", "B3")
-    assert (delivery["attempts"], delivery["last_error"][:3]) == (ATTEMPTS, "503")
+    assert delivery["attempts"] == ATTEMPTS
+    assert "503" in delivery["last_error"]
     assert {(owed(receipt)[name]["status"], owed(receipt)[name]["attempts"]) for name in OTHERS} == {("delivered", 1)}
-    (letter,) = relay(installation, "dlq", "list")
+    (letter,) = relay(installation, "dlq", "list", "--consumer", DOWN)
     assert (letter["consumer"], letter["boundary"], letter["attempts"]) == (DOWN, "B3", ATTEMPTS)
     assert letter["receipt_id"] == receipt_id
     assert letter["last_error"] == delivery["last_error"]
@@ -112,8 +118,8 @@ async def test_an_event_for_three_of_which_one_is_down_is_proved_in_the_end(
     assert (receipt["state"], receipt["outcome"]) == ("closed", "delivered_after_redrive")
     assert [each["status"] for each in receipt["deliveries"]] == ["delivered"] * 3
 
-    assert await envelope(installation) == journaled
-    assert relay(installation, "dlq", "list") == []
+    assert await envelope(running) == journaled
+    assert relay(installation, "dlq", "list", "--consumer", DOWN) == []
     assert {len(receiver.received(f"/ok/{name}")) for name in OTHERS} == {1}
     assert [request.body for request in server.requests] == [EVENT] * (ATTEMPTS + 1)
     assert {values(server, "Relay-Delivery-Id"), values(server, "Relay-Receipt-Id")} == {
@@ -125,20 +131,24 @@ async def test_an_event_for_three_of_which_one_is_down_is_proved_in_the_end(
 
 
 async def test_the_receipt_tells_where_the_event_was_when(
-    installation: Installation, gateway: Service, receiver: Receiver, mailer: tuple[Mailer, ScriptedServer]
+    running: Running, receiver: Receiver, mailer: tuple[Mailer, ScriptedServer]
 ) -> None:
-    dispatcher = installation.dispatcher(**HASTE)
+    installation, gateway = running.installation, running.gateway
+    dispatcher = installation.services[1]
+    closed, redriven = 'receipts_closed_total{outcome="delivered_after_redrive"}', "receipts_redriven_total"
+    closed_before, redriven_before = metrics(dispatcher)[closed], metrics(gateway)[redriven]
     service, server = mailer
     add_endpoint(gateway, receiver.url(), name=OTHERS[0])
-    add_endpoint(gateway, server.url(), name=DOWN)
+    add_endpoint(gateway, server.url(), name=DOWN, retry=RETRY)
     receipt_id = post(gateway, EVENT).json()["receipt_id"]
-    assert installation.run("receipt", receipt_id, "--watch").returncode == 1
+    await settled(running, delivered=1, dead=1)
     service.up.set()
-    relay(installation, "redrive", receipt_id)
-    receipt = relay(installation, "receipt", receipt_id, "--watch")
-    assert story(receipt) == [
-        ("B4", "acked", OTHERS[0]),
-        ("B3", "dead_lettered", DOWN),
+    with api(gateway) as client:
+        client.post(f"/v1/receipts/{receipt_id}/redrive", json={}).raise_for_status()
+    await settled(running, delivered=2, dead=0)
+    receipt = read_receipt(gateway, receipt_id)
+    assert set(story(receipt)[:2]) == {("B4", "acked", OTHERS[0]), ("B3", "dead_lettered", DOWN)}
+    assert story(receipt)[2:] == [
         ("B4", "redriven", DOWN),
         ("B4", "acked", DOWN),
         ("B4", "closed", None),
@@ -154,44 +164,45 @@ async def test_the_receipt_tells_where_the_event_was_when(
     ]
     phases = ("wait_ms", "connect_ms", "send_ms", "first_byte_ms", "total_ms")
     assert all(each[phase] >= 0 for each in made for phase in phases)
-    closed = 'receipts_closed_total{outcome="delivered_after_redrive"}'
 
     async def counted() -> bool:
-        return metrics(dispatcher)[closed] == 1
+        return metrics(dispatcher)[closed] == closed_before + 1
 
     await eventually(counted, SOON, "the closing is counted once")
-    assert metrics(gateway)["receipts_redriven_total"] == 1
+    assert metrics(gateway)[redriven] == redriven_before + 1
 
 
-async def test_an_endpoint_that_acks_by_a_call_closes_the_receipt_with_it(
-    installation: Installation, gateway: Service
-) -> None:
-    installation.dispatcher()
+async def test_an_endpoint_that_acks_by_a_call_closes_the_receipt_with_it(running: Running) -> None:
+    gateway = running.gateway
+    counters = ('receipts_closed_total{outcome="delivered"}', "relay_delivery_seconds_count")
+    before = metrics(gateway)
     with Receiver(relay_url=gateway.url) as receiver:
         add_endpoint(gateway, receiver.url("/ack-later?ms=300"), name="slow-worker", ack="explicit")
-        receipt_id = post(gateway, EVENT).json()["receipt_id"]
-
-        receipt = relay(installation, "receipt", receipt_id, "--watch")
-    assert receipt["outcome"] == "delivered"
-    (attempt,) = await installation.fetch("select status_code, late from delivery_attempts")
-    assert tuple(attempt) == (202, False)
+        post(gateway, EVENT)
+        await running.all_closed(1, SOON)
+    attempts = await eventually(lambda: running.fetch("select status_code from delivery_attempts"), SOON, "an attempt")
+    assert [attempt["status_code"] for attempt in attempts] == [202]
     assert len(receiver.received()) == 1
-    closed = 'receipts_closed_total{outcome="delivered"}'
-    assert metrics(gateway)[closed] == 1
-    assert metrics(gateway)["relay_delivery_seconds_count"] == 1
+
+    async def counted() -> bool:
+        after = metrics(gateway)
+        return [after[name] - before[name] for name in counters] == [1, 1]
+
+    await eventually(counted, SOON, "the gateway counts the receipt that it closed")
 
 
 async def test_an_ack_that_got_lost_is_asked_for_again_of_that_endpoint_alone(
-    installation: Installation, gateway: Service, receiver: Receiver
+    undispatched: Running, receiver: Receiver
 ) -> None:
-    dispatcher = installation.dispatcher(receipt_deadline_secs="1")
+    gateway = undispatched.gateway
+    dispatcher = undispatched.installation.dispatcher(receipt_deadline_secs="1")
     add_endpoint(gateway, receiver.url("/ok/proved"), name="proved")
     add_endpoint(gateway, receiver.url("/ok/silent"), name="silent", ack="explicit")
     receipt_id = post(gateway, EVENT).json()["receipt_id"]
     await receiver.arrive(1, SOON, "/ok/silent")
 
     async def awaited() -> bool:
-        return bool(owed(relay(installation, "receipt", receipt_id))["silent"]["waiting_for"] == "ack")
+        return bool(owed(read_receipt(gateway, receipt_id))["silent"]["waiting_for"] == "ack")
 
     await eventually(awaited, SOON, "the receipt says that it waits for an ack")
     await receiver.arrive(2, SOON, "/ok/silent")

@@ -1,7 +1,8 @@
-"""Addresses that must not be reached, by every way in which Relay comes to send (C26 to C32, C41, C45).
+"""Addresses that must not be reached, by every way in which Relay comes to send.
 
-What counts is whether anybody connected: a trap listens on all addresses of this machine at one port. The installation
-takes plain http and any port, so nothing but the address stands between a spelling and the trap.
+What counts is whether anybody connected: a trap listens on the loopback addresses at one port. The installation
+takes plain http and any port, so nothing but the address stands between a spelling and the trap. Every host here is
+this machine. Other hosts are tested against the pure policy.
 """
 
 from __future__ import annotations
@@ -12,19 +13,27 @@ from typing import Any
 
 import pytest
 
-from tests.support.database import Server
 from tests.support.forbidden import SPELLINGS, Trap, own_address
-from tests.support.installation import Installation, Service, add_endpoint, api, eventually, metrics, post
-from tests.system.conftest import ended, fresh_database
+from tests.support.installation import (
+    UNRESOLVABLE_HOST,
+    Installation,
+    Service,
+    add_endpoint,
+    api,
+    eventually,
+    metrics,
+    post,
+)
+from tests.support.network import OWN_ADDRESS
+from tests.system.conftest import shared_installation
 
 WITHIN = 60.0
 STRICT = {
     "RELAY_ALLOW_PRIVATE_ENDPOINTS": "false",
     "RELAY_REQUIRE_HTTPS": "false",
     "RELAY_ALLOWED_PORTS": "*",
-    "RELAY_METRICS_BIND": "127.0.0.1:1",
 }
-HARMLESS = "http://receiver.example.test/hook"
+HARMLESS = f"http://{UNRESOLVABLE_HOST}/hook"
 
 DELIVERIES = """
     select d.status::text, d.dead_reason::text, d.generation, d.attempts,
@@ -34,10 +43,16 @@ DELIVERIES = """
 """
 
 
-def hosts() -> list[str]:
-    """Every spelling, and the names and addresses that only this machine has."""
-    own = own_address()
-    return [*SPELLINGS, socket.gethostname()] + ([own, f"[::ffff:{own}]"] if own else [])
+HOSTS = [
+    pytest.param("plain", ["127.0.0.1", "127.0.0.2", "[::1]", "localhost", "user@127.0.0.1"], id="plain"),
+    # A broken URL parser could look some of these up as hostnames.
+    pytest.param(
+        "odd",
+        [*SPELLINGS, OWN_ADDRESS, f"[::ffff:{OWN_ADDRESS}]"],
+        id="odd",
+        marks=[pytest.mark.isolated, pytest.mark.slow],
+    ),
+]
 
 
 @pytest.fixture(scope="module")
@@ -82,6 +97,14 @@ class Strict:
 
         return await eventually(all_dead, WITHIN, f"{attempts} attempts, and all dead") or []
 
+    async def counted(self, refused: float) -> None:
+        """Wait until the metric has counted this many refused dead letters."""
+
+        async def is_reached() -> bool:
+            return self.refused() == refused
+
+        await eventually(is_reached, WITHIN, f"{refused:g} dead letters are counted as refused")
+
     def refused(self) -> float:
         """How many dead letters were counted as refused."""
         counted = metrics(self.dispatcher).items()
@@ -93,15 +116,9 @@ def uuid_of(endpoint: str) -> str:
 
 
 @pytest.fixture(scope="module")
-def strict(
-    database_server: Server,
-    template_database: str,
-    tmp_path_factory: pytest.TempPathFactory,
-    request: pytest.FixtureRequest,
-) -> Iterator[Strict]:
-    with fresh_database(database_server, template_database) as dsn:
-        for installation in ended(Installation(tmp_path_factory.mktemp("strict"), dsn, STRICT), request):
-            yield Strict(installation, installation.gateway(), installation.dispatcher())
+def strict(request: pytest.FixtureRequest) -> Iterator[Strict]:
+    for installation in shared_installation(request, STRICT):
+        yield Strict(installation, installation.gateway(), installation.dispatcher())
 
 
 def test_the_trap_is_where_these_spellings_lead() -> None:
@@ -110,7 +127,7 @@ def test_the_trap_is_where_these_spellings_lead() -> None:
         reached = ["127.0.0.1", "127.0.0.2", "127.255.255.254", "127.1", "2130706433", "0x7f.1", "0", "0.0.0.0"]
         reached += ["::1", "::ffff:127.0.0.1", "::", "localhost"] + ([own] if (own := own_address()) else [])
         for number, host in enumerate(reached, start=1):
-            with socket.create_connection((host, control.port), timeout=10):
+            with socket.create_connection((host, control.port), timeout=WITHIN):
                 control.wait_for(number)
 
 
@@ -122,7 +139,6 @@ def test_no_spelling_is_taken_when_an_endpoint_is_created(strict: Strict, trap: 
 
 
 def test_no_spelling_is_taken_when_an_endpoint_is_changed(strict: Strict, trap: Trap) -> None:
-    """C28."""
     endpoint = add_endpoint(strict.gateway, HARMLESS, event_types=["trap.unused"])
     with api(strict.gateway) as client:
         for host in SPELLINGS:
@@ -131,13 +147,16 @@ def test_no_spelling_is_taken_when_an_endpoint_is_changed(strict: Strict, trap: 
         assert client.get(f"/v1/endpoints/{endpoint['id']}").json()["url"] == HARMLESS
 
 
-async def test_no_spelling_is_dialled_by_a_first_try_a_replay_or_a_test(strict: Strict, trap: Trap) -> None:
-    """C41: each of them is refused on its own, with its own dead letter, and none is tried again by itself."""
-    urls = [trap.url(host) for host in hosts()]
+@pytest.mark.parametrize(("event_type", "hosts"), HOSTS)
+async def test_no_spelling_is_dialled_by_a_first_try_a_replay_or_a_test(
+    strict: Strict, trap: Trap, event_type: str, hosts: list[str]
+) -> None:
+    """Each of them is refused on its own, with its own dead letter, and none is tried again by itself."""
+    urls = [trap.url(host) for host in hosts]
     before = strict.refused()
-    endpoints = await strict.leading_to(urls, "trap.sent")
+    endpoints = await strict.leading_to(urls, event_type)
 
-    receipt = post(strict.gateway, b"{}", relay_event_type="trap.sent").json()
+    receipt = post(strict.gateway, b"{}", relay_event_type=event_type).json()
     first = await strict.dead(endpoints, len(urls))
     assert {(row["dead_reason"], row["outcome_class"], row["reason"][:8]) for row in first} == {
         ("refused", "permanent", "refused_")
@@ -159,21 +178,19 @@ async def test_no_spelling_is_dialled_by_a_first_try_a_replay_or_a_test(strict: 
         for endpoint in endpoints:
             assert client.post(f"/v1/endpoints/{endpoint['id']}/test").status_code == 202
     await strict.dead(endpoints, 4 * len(urls))
-
-    async def counted() -> bool:
-        return strict.refused() - before == 4 * len(urls)
-
-    await eventually(counted, WITHIN, "each of them counted as refused")
+    await strict.counted(before + 4 * len(urls))
 
 
 async def test_a_refused_delivery_says_so_and_names_no_address(strict: Strict, trap: Trap) -> None:
-    (endpoint,) = await strict.leading_to([trap.url(socket.gethostname())], "trap.told")
+    before = strict.refused()
+    (endpoint,) = await strict.leading_to([trap.url("127.1.2.3")], "trap.told")
     delivery = post(strict.gateway, b"{}", relay_event_type="trap.told").json()["deliveries"][0]
     await strict.dead([endpoint], 1)
+    await strict.counted(before + 1)
     with api(strict.gateway) as client:
         shown = client.get(f"/v1/deliveries/{delivery['id']}").json()
         (letter,) = client.get("/v1/dead-letters", params={"type": "trap.told"}).json()["data"]
     assert (shown["status"], shown["reason"], letter["reason"]) == ("dead", "refused", "refused")
-    assert shown["last_error"].startswith("refused_address: the address is in ")
-    own = own_address()
-    assert own is None or own not in f"{shown}{letter}"
+    assert shown["last_error"].startswith("refused_address")
+    assert "127.0.0.0/8" in shown["last_error"]
+    assert "127.1.2.3" not in shown["last_error"] + letter["last_error"]

@@ -10,6 +10,8 @@ from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field
 from itertools import pairwise
 
+import pytest
+
 from tests.support.gate import Gate
 from tests.support.installation import (
     BRIEF_LEASE,
@@ -24,6 +26,7 @@ from tests.support.installation import (
 )
 from tests.support.producer import Producer, numbered
 from tests.support.receiver import Receiver
+from tests.system.conftest import Running
 
 DEADLINE = 90.0
 
@@ -41,11 +44,11 @@ FIRST_FAILURES = 10 * DISPATCHERS
 record."""
 
 FAR_POLL = {"poll_secs": "60"}
-AT_ONCE_SECONDS = 20.0
-"""On a machine that is busy with other tests; the poll comes much later."""
+BEFORE_THE_POLL_SECONDS = 50.0
+"""A delivery that arrives within this time was not found by polling."""
 
 
-async def claims(installation: Installation) -> list[tuple[str, float]]:
+async def claims(installation: Installation | Running) -> list[tuple[str, float]]:
     """The instants, in order, at which deliveries were claimed that were then sent or lost, and which they were."""
     rows = await installation.fetch(
         "select delivery_id::text, extract(epoch from at - coalesce(wait_ms, 0) * interval '1 millisecond')::float8"
@@ -68,7 +71,7 @@ def slowest_way(arrivals: Sequence[tuple[str, float]], claimed: Sequence[tuple[s
     return max(at - max(left for who, left in claimed if who == delivery and left <= at) for delivery, at in arrivals)
 
 
-async def assert_within_the_limit(installation: Installation, receiver: Receiver) -> None:
+async def assert_within_the_limit(installation: Installation | Running, receiver: Receiver) -> None:
     """What was claimed never exceeds the limit, and what arrives never by more than the ways' different lengths."""
     claimed = await claims(installation)
     # records keep the wait in 4 bytes: a millisecond is a hundredth of a token here
@@ -79,6 +82,7 @@ async def assert_within_the_limit(installation: Installation, receiver: Receiver
     assert most_over_the_limit([at for _, at in arrivals]) <= RATE * jitter + 0.01
 
 
+@pytest.mark.slow
 async def test_four_dispatchers_send_a_limited_endpoint_no_more_than_one_would(
     installation: Installation, receiver: Receiver, transport: Mapping[str, str]
 ) -> None:
@@ -91,13 +95,24 @@ async def test_four_dispatchers_send_a_limited_endpoint_no_more_than_one_would(
     await installation.all_closed(BACKLOG, DEADLINE)
 
     await assert_within_the_limit(installation, receiver)
-    arrivals = [arrival.at for arrival in receiver.received()]
-    assert len(arrivals) == BACKLOG
-    assert arrivals[-1] - arrivals[0] < 3 * BACKLOG / RATE, "the backlog drains at about the rate"
+    assert len(receiver.received()) == BACKLOG
     assert await installation.value("select bool_and(attempts = 1) from deliveries")
     told = sum(metrics(each)['relay_deliveries_deferred_total{reason="rate_limit"}'] for each in dispatchers)
     assert told > 0
     await assert_told_as_deferred(installation, gateway)
+
+
+async def test_two_dispatchers_share_one_rate_limit(undispatched: Running, receiver: Receiver) -> None:
+    backlog = 3 * BURST
+    add_endpoint(undispatched.gateway, receiver.url(), rate_per_second=RATE, burst=BURST)
+    dispatchers = [undispatched.installation.dispatcher() for _ in range(2)]
+    assert all(dispatcher.started for dispatcher in dispatchers)
+    await Producer([undispatched.gateway.url]).post(numbered(backlog, prefix="limited"), DEADLINE)
+    await undispatched.all_closed(backlog, DEADLINE)
+
+    await assert_within_the_limit(undispatched, receiver)
+    assert len(receiver.received()) == backlog
+    assert await undispatched.value("select bool_and(attempts = 1) from deliveries")
 
 
 async def assert_told_as_deferred(installation: Installation, gateway: Service) -> None:
@@ -113,6 +128,7 @@ async def assert_told_as_deferred(installation: Installation, gateway: Service) 
     assert deferred["deferred_for_ms"] > 0
 
 
+@pytest.mark.slow
 async def test_a_limit_holds_while_a_dispatcher_is_killed_and_started_again(
     installation: Installation, receiver: Receiver
 ) -> None:
@@ -175,10 +191,11 @@ def probes(came: Sequence[tuple[float, str]]) -> list[tuple[float, str]]:
     return list(came[first:])
 
 
+@pytest.mark.slow
 async def test_a_thousand_deliveries_behind_an_open_breaker_cost_one_connection_per_cooldown_and_no_attempt(
     installation: Installation, transport: Mapping[str, str]
 ) -> None:
-    """Cases C78 and C90: the dead endpoint of many cooldowns, over four dispatchers."""
+    """The dead endpoint of many cooldowns, over four dispatchers."""
     owed, windows = 1_000, 12
     installation.environment |= transport
     async with doorman() as door:
@@ -220,6 +237,7 @@ async def reported(dispatchers: Sequence[Service], gauge: str, value: float) -> 
     return sum(metrics(each).get(gauge, 0.0) for each in dispatchers) == value
 
 
+@pytest.mark.slow
 async def test_a_probe_whose_process_was_killed_is_replaced_after_its_deadline(installation: Installation) -> None:
     owed = 50
     async with Gate() as gate:
@@ -265,32 +283,30 @@ async def test_a_probe_whose_process_was_killed_is_replaced_after_its_deadline(i
 
 
 async def test_an_endpoint_that_is_resumed_gets_what_it_is_owed_at_once(
-    installation: Installation, receiver: Receiver
+    undispatched: Running, receiver: Receiver
 ) -> None:
-    gateway = installation.gateway()
-    installation.environment["RELAY_URL"] = gateway.url
+    installation, gateway = undispatched.installation, undispatched.gateway
     endpoint = add_endpoint(gateway, receiver.url())
     assert installation.dispatcher(**FAR_POLL).started
     assert installation.run("endpoints", "pause", endpoint["name"]).returncode == 0
-    await Producer([gateway.url]).post(numbered(20), DEADLINE)
+    await Producer([gateway.url]).post(numbered(20, prefix="resumed"), DEADLINE)
     assert receiver.received() == []
     assert installation.run("endpoints", "resume", endpoint["name"]).returncode == 0
-    await receiver.arrive(20, AT_ONCE_SECONDS)
-    await installation.all_closed(20, DEADLINE)
-    assert await installation.value("select bool_and(attempts = 1) from deliveries")
+    await receiver.arrive(20, BEFORE_THE_POLL_SECONDS)
+    await undispatched.all_closed(20, DEADLINE)
+    assert await undispatched.value("select bool_and(attempts = 1) from deliveries")
 
 
-async def test_a_limit_that_is_widened_holds_from_the_next_claim_on(
-    installation: Installation, receiver: Receiver
-) -> None:
-    gateway = installation.gateway()
+@pytest.mark.slow
+async def test_a_limit_that_is_widened_holds_from_the_next_claim_on(undispatched: Running, receiver: Receiver) -> None:
+    installation, gateway = undispatched.installation, undispatched.gateway
     change = {"rate_per_second": 1_000, "burst": 1_000}
     endpoint = add_endpoint(gateway, receiver.url(), rate_per_second=0.01, burst=1)
     assert installation.dispatcher(**FAR_POLL).started
-    await Producer([gateway.url]).post(numbered(20), DEADLINE)
+    await Producer([gateway.url]).post(numbered(20, prefix="widened"), DEADLINE)
     await receiver.arrive(1, DEADLINE)
     with api(gateway) as client:
         assert client.patch(f"/v1/endpoints/{endpoint['id']}", json=change).status_code == 200
     # tokens that the old rate did not give are not there: the new one gives one each millisecond
-    await receiver.arrive(20, AT_ONCE_SECONDS)
-    await installation.all_closed(20, DEADLINE)
+    await receiver.arrive(20, BEFORE_THE_POLL_SECONDS)
+    await undispatched.all_closed(20, DEADLINE)

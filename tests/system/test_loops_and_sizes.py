@@ -13,30 +13,29 @@ from relay.gateway.headers import MOST_HOPS
 from tests.support.database import Server
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually, post
 from tests.support.receiver import Receiver
-from tests.system.conftest import ended, fresh_database
+from tests.system.conftest import Running, ended, fresh_database
 
 DEADLINE = 60.0
 LARGEST = 8 * 1024 * 1024
 
 
-async def test_an_endpoint_that_leads_back_makes_a_bounded_number_of_events(installation: Installation) -> None:
-    """Case C156: each delivery is a new event, until one has gone through more Relays than any real way has."""
-    gateway = installation.gateway()
-    installation.dispatcher()
+async def test_an_endpoint_that_leads_back_makes_a_bounded_number_of_events(running: Running) -> None:
+    """Each delivery is a new event, until one has gone through more Relays than any real way has."""
+    gateway = running.gateway
     add_endpoint(gateway, f"{gateway.url}/v1/events")
     with api(gateway) as client:
         body = b'[{"type": "order.made", "payload": {"type": "order.made"}}, {"type": "x", "payload": 7}]'
         assert client.post("/v1/events/batch", content=body, headers={"content-type": "application/json"}).is_success
 
     async def dead() -> bool:
-        return bool(await installation.value("select count(*) = 2 from deliveries where status = 'dead'"))
+        return bool(await running.value("select count(*) = 2 from deliveries where status = 'dead'"))
 
     await eventually(dead, DEADLINE, "the last delivery of each is dead")
-    hops = await installation.fetch("select type, hops from journal order by type, hops")
+    hops = await running.fetch("select type, hops from journal order by type, hops")
     assert [tuple(row) for row in hops] == [(kind, n) for kind in ("order.made", "x") for n in range(MOST_HOPS + 1)]
-    assert await installation.value("select count(*) from deliveries") == len(hops)
-    reasons = await installation.fetch("select distinct dead_reason from deliveries where status = 'dead'")
-    assert [row[0] for row in reasons] == ["permanent_failure"]
+    assert await running.value("select count(*) from deliveries") == len(hops)
+    reasons = await running.fetch("select dead_reason, last_error from deliveries where status = 'dead'")
+    assert {(reason, "400" in error) for reason, error in reasons} == {("permanent_failure", True)}
 
 
 @pytest.fixture
@@ -50,10 +49,11 @@ def another(
         yield from ended(Installation(folder, dsn), request)
 
 
+@pytest.mark.slow
 async def test_two_relays_that_lead_to_each_other_make_a_bounded_number_of_events(
     installation: Installation, another: Installation
 ) -> None:
-    """Case C156: the hops are counted over both, whatever credential the endpoints show each other."""
+    """The hops are counted over both, whatever credential the endpoints show each other."""
     both = [installation, another]
     gateways = [each.gateway() for each in both]
     for each in both:
@@ -108,11 +108,11 @@ def a_push(commits: int) -> bytes:
     return json.dumps({"type": "push", "ref": "refs/heads/main", "commits": listed}, ensure_ascii=False).encode()
 
 
+@pytest.mark.slow
 async def test_a_push_of_two_thousand_commits_is_refused_or_taken_whole_as_the_limit_says(
     installation: Installation, receiver: Receiver, transport: Mapping[str, str]
 ) -> None:
-    """Case C162, through a broker as well: the limit is a setting and stands in the refusal; what is taken arrives byte
-    for byte."""
+    """The limit is a setting and stands in the refusal; what is taken arrives byte for byte."""
     installation.environment |= transport
     push = a_push(2000)
     assert 4_000_000 < len(push) < LARGEST

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import pytest
-
-from tests.support.installation import Installation, add_endpoint, api, post
+from tests.support.installation import add_endpoint, api, post
 from tests.support.receiver import Receiver
+from tests.system.conftest import Running
 
 DEADLINE = 60.0
 
@@ -28,29 +27,25 @@ BODIES: dict[str, bytes] = {
 }
 
 
-@pytest.mark.usefixtures("patient")
 async def test_odd_but_valid_payloads_are_kept_and_delivered_byte_for_byte(
-    installation: Installation, receiver: Receiver
+    running: Running, receiver: Receiver
 ) -> None:
-    """Cases C68 and C70: whatever a reader would make of them, no number is rounded and no half of a pair replaced."""
-    gateway = installation.gateway()
-    installation.dispatcher()
+    """Whatever a reader would make of them, no number is rounded and no half of a pair replaced."""
+    gateway = running.gateway
     add_endpoint(gateway, receiver.url(), event_types=["odd.one"])
     for name, body in BODIES.items():
         answer = post(gateway, body)
         assert answer.status_code == 202, (name, answer.text)
         with api(gateway) as client:
             assert client.get(f"/v1/receipts/{answer.json()['receipt_id']}/payload").content == body, name
-    await installation.all_closed(len(BODIES), DEADLINE)
+    await running.all_closed(len(BODIES), DEADLINE)
     assert sorted(receiver.bodies()) == sorted(BODIES.values())
 
 
-@pytest.mark.usefixtures("patient")
 async def test_with_a_type_in_the_header_any_bytes_of_any_content_type_are_an_event(
-    installation: Installation, receiver: Receiver
+    running: Running, receiver: Receiver
 ) -> None:
-    gateway = installation.gateway()
-    installation.dispatcher()
+    gateway = running.gateway
     add_endpoint(gateway, receiver.url())
     sent = {
         "application/octet-stream": bytes(range(256)) * 8,
@@ -60,7 +55,7 @@ async def test_with_a_type_in_the_header_any_bytes_of_any_content_type_are_an_ev
     for content_type, body in sent.items():
         answer = post(gateway, body, content_type=content_type, relay_event_type="odd.bytes")
         assert answer.status_code == 202, answer.text
-    await installation.all_closed(len(sent), DEADLINE)
+    await running.all_closed(len(sent), DEADLINE)
     arrived = {
         next(value for name, value in arrival.headers if name.lower() == "content-type"): arrival.body
         for arrival in receiver.received()

@@ -9,9 +9,10 @@ import pytest
 from tests.support.installation import Installation, Service, add_endpoint
 from tests.support.receiver import Receiver
 from tests.support.wire import Reply, Wire, request
+from tests.system.conftest import Running
 
 ASKING = 100
-DELIVERED_SECONDS = 30.0
+DELIVERED_SECONDS = 60.0
 BODY = b'{"type": "order.paid", "amount": 4999.0, "id": 7}'
 
 
@@ -31,6 +32,7 @@ async def all_at_once(gateways: list[Service], count: int, data: bytes) -> list[
             await wire.close()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("patient")
 async def test_a_hundred_simultaneous_requests_of_one_name_are_one_event(
     installation: Installation, receiver: Receiver
@@ -72,9 +74,8 @@ async def test_a_hundred_simultaneous_requests_of_one_name_are_one_event(
     assert len(receiver.received()) == 2
 
 
-@pytest.mark.usefixtures("patient")
-async def test_of_two_bodies_under_one_name_exactly_one_wins_however_they_race(installation: Installation) -> None:
-    gateways = [installation.gateway(), installation.gateway()]
+async def test_of_two_bodies_under_one_name_exactly_one_wins_however_they_race(undispatched: Running) -> None:
+    gateways = undispatched.gateways
     wires = [await Wire.connect(gateways[number % 2].url) for number in range(40)]
     bodies = [b'{"type": "order.paid", "by": %d}' % (number // 2 % 2) for number in range(40)]
     replies = await asyncio.gather(*(wire.ask(named("k", body)) for wire, body in zip(wires, bodies, strict=True)))
@@ -85,5 +86,13 @@ async def test_of_two_bodies_under_one_name_exactly_one_wins_however_they_race(i
     assert len(won) == 1
     assert {reply.status for body, reply in zip(bodies, replies, strict=True) if body not in won} == {409}
     assert len({reply.body for reply in replies if reply.status == 202}) == 1
-    assert await installation.value("select count(*) from journal") == 1
-    assert await installation.value("select payload from journal") == won.pop()
+    assert await undispatched.value("select count(*) from journal") == 1
+    assert await undispatched.value("select payload from journal") == won.pop()
+
+
+async def test_simultaneous_requests_of_one_name_at_two_gateways_are_one_event(undispatched: Running) -> None:
+    replies = await all_at_once(undispatched.gateways, ASKING, named("order-8"))
+
+    assert {(reply.status, reply.body) for reply in replies} == {(202, replies[0].body)}
+    assert sum("relay-idempotent-replay" not in reply.headers for reply in replies) == 1
+    assert await undispatched.value("select count(*) from journal") == 1

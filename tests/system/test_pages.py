@@ -61,7 +61,10 @@ def on(tmp_path: Path, empty_database: str, request: pytest.FixtureRequest) -> I
         yield stage(installation, empty_database)
 
 
-@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+@pytest.mark.parametrize(
+    "page",
+    [pytest.param(page, id=page.name, marks=() if page.name == "README.md" else pytest.mark.slow) for page in PAGES],
+)
 def test_the_commands_of_a_page_work_in_their_order(page: Path, on: Stage) -> None:
     with closing(Properties(on)) as props:
         props.delivered()
@@ -69,8 +72,8 @@ def test_the_commands_of_a_page_work_in_their_order(page: Path, on: Stage) -> No
 
 
 @pytest.mark.parametrize("query", [each for each in all_blocks() if each.language == QUERY and not each.mark], ids=str)
-async def test_a_query_of_a_page_is_one_of_relays_tables(query: Block, database_owner_dsn: str, tmp_path: Path) -> None:
-    await Installation(tmp_path, database_owner_dsn).fetch(query.text)
+async def test_a_query_of_a_page_is_one_of_relays_tables(query: Block, shared_dsn: str, tmp_path: Path) -> None:
+    await Installation(tmp_path, shared_dsn).fetch(query.text)
 
 
 def _examples(page: str, part: str) -> list[str]:
@@ -101,6 +104,7 @@ def _set_up(props: Properties, example: str) -> None:
         props.refused()
 
 
+@pytest.mark.slow
 def test_the_example_of_every_command_works(on: Stage) -> None:
     examples = _examples("commands.md", "commands")
     _rehearse(on, [each for each in examples if not any(name in each for name in NOT_RUN)])
@@ -111,6 +115,7 @@ def test_what_is_said_not_to_run_is_an_example_that_there_is() -> None:
     assert [name for name in NOT_RUN if name not in examples] == []
 
 
+@pytest.mark.slow
 def test_the_example_of_every_call_works(on: Stage) -> None:
     calls = [line for each in _examples("http-api.md", "calls") for line in each.splitlines() if line[0] != "#"]
     assert calls

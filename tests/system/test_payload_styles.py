@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from tests.support.github_payloads import Payload
-from tests.support.installation import add_endpoint, api, eventually, post
+from tests.support.installation import add_endpoint, api, post
 from tests.support.payload_styles import EMPTY, MARKED, ODD_BYTES, ODD_JSON, ODD_TEXT, STYLES, Body, restyled
 from tests.support.producer import Event, Producer
 from tests.support.vendors import (
@@ -69,17 +69,6 @@ def subscribe(running: Running, vendors: Vendors, libraries: Sequence[Library], 
     return subscribed
 
 
-async def all_closed(running: Running, events: Iterable[Event]) -> None:
-    """Return when the receipt of each event has closed as delivered."""
-    keys = [event.key for event in events]
-    sql = "select count(*) from receipts where event_id = any($1::text[]) and outcome = 'delivered'"
-
-    async def closed() -> bool:
-        return bool(await running.installation.value(sql, keys) == len(keys))
-
-    await eventually(closed, DEADLINE, f"{len(keys)} receipts closed")
-
-
 def arrived_as_posted(events: Sequence[Event], subscribed: Iterable[Subscribed]) -> None:
     """Each hook has seen each event, has seen nothing but the bytes that were posted, and has verified all of them."""
     posted = {(event.key, hashlib.sha256(event.body).hexdigest()) for event in events}
@@ -129,14 +118,14 @@ async def test_real_payloads_in_every_style_of_json_arrive_byte_for_byte_and_ver
 ) -> None:
     subscribed = subscribe(running, vendors, EACH_PROFILE, "styles.*")
     events = [
-        Event(f"{style}-{number}", restyled(payload.body, style), f"styles.{payload.event}")
+        Event(f"{len(payloads)}-{style}-{number}", restyled(payload.body, style), f"styles.{payload.event}")
         for number, payload in enumerate(payloads)
         for style in some_styles(number)
     ]
     assert len({event.body for event in events}) > len(events) * 0.9, "the styles differ"
 
     await Producer([running.gateway.url]).post(events, DEADLINE)
-    await all_closed(running, events)
+    await running.all_closed(len(events), DEADLINE)
     arrived_as_posted(events, subscribed)
 
 
@@ -148,10 +137,12 @@ async def test_real_payloads_that_name_their_type_themselves_arrive_byte_for_byt
     events = []
     for number, payload in enumerate(payloads):
         typed = json.dumps({**json.loads(payload.body), "type": f"typed.{payload.event}"}).encode()
-        events.append(Event(f"typed-{number}", restyled(typed, styles[number % len(styles)]), type=None))
+        events.append(
+            Event(f"typed-{len(payloads)}-{number}", restyled(typed, styles[number % len(styles)]), type=None)
+        )
 
     await Producer([running.gateway.url]).post(events, DEADLINE)
-    await all_closed(running, events)
+    await running.all_closed(len(events), DEADLINE)
     arrived_as_posted(events, subscribed)
 
 
@@ -160,13 +151,17 @@ async def test_real_payloads_in_every_style_of_json_through_the_batch_call_arriv
 ) -> None:
     subscribed = subscribe(running, vendors, EACH_PROFILE_AGAIN, "batched.*")
     events = [
-        Event(f"batched-{style}-{number}", restyled(payload.body, style).strip(), f"batched.{payload.event}")
+        Event(
+            f"batched-{len(payloads)}-{style}-{number}",
+            restyled(payload.body, style).strip(),
+            f"batched.{payload.event}",
+        )
         for number, payload in enumerate(payloads)
         for style in some_styles(number, other=1)
     ]
 
     post_batches(running, events)
-    await all_closed(running, events)
+    await running.all_closed(len(events), DEADLINE)
     arrived_as_posted(events, subscribed)
 
 
@@ -177,7 +172,7 @@ async def test_values_that_any_re_encoding_would_change_are_kept_by_the_batch_ca
     events = named({**ODD_JSON, "the largest": largest, "the largest again": largest}, "odd.batched")
     subscribed = subscribe(running, vendors, [*DOCUMENTED, *VENDORS], "odd.batched")
     receipts = post_batches(running, events)
-    await all_closed(running, events)
+    await running.all_closed(len(events), DEADLINE)
     arrived_as_posted(events, subscribed)
     with api(running.gateway) as client:
         kept = {key: client.get(f"/v1/receipts/{receipt}/payload") for key, receipt in receipts.items()}
@@ -199,7 +194,7 @@ async def test_text_that_any_re_encoding_would_change_verifies_at_each_vendors_l
     events = named({**ODD_JSON, **ODD_TEXT}, "odd.text")
     subscribed = subscribe(running, vendors, [*DOCUMENTED, *VENDORS], "odd.text")
     await Producer([running.gateway.url]).post(events, DEADLINE)
-    await all_closed(running, events)
+    await running.all_closed(len(events), DEADLINE)
     arrived_as_posted(events, subscribed)
 
 
@@ -210,7 +205,7 @@ async def test_any_bytes_with_a_type_header_verify_at_each_profile_and_keep_thei
     subscribed = subscribe(running, vendors, DOCUMENTED, "odd.bytes")
     producer = Producer([running.gateway.url])
     await producer.post(events, DEADLINE)
-    await all_closed(running, events)
+    await running.all_closed(len(events), DEADLINE)
     arrived_as_posted(events, subscribed)
 
     content_types = {event.key: event.content_type for event in events}
@@ -235,6 +230,7 @@ CANNOT_TAKE = {
 """What these libraries refuse although its signature is right: they make text of the body first. docs/receivers.md."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("library", VENDORS, ids=str)
 async def test_the_libraries_refuse_just_the_bytes_that_the_documentation_warns_of(
     running: Running, vendors: Vendors, library: Library
@@ -245,7 +241,7 @@ async def test_the_libraries_refuse_just_the_bytes_that_the_documentation_warns_
     (right,) = subscribe(running, vendors, [documented], event_type)
     events = named(bodies, event_type)
     await Producer([running.gateway.url]).post(events, DEADLINE)
-    await all_closed(running, events)
+    await running.all_closed(len(events), DEADLINE)
 
     theirs = vendors.hook(library, event_type)
     theirs.trust(right.secret)
@@ -264,7 +260,7 @@ RAW_FORMS: dict[str, tuple[dict[str, str], list[bytes]]] = {
     "a form": ({"content-type": "application/x-www-form-urlencoded", "relay-event-type": "raw.form"}, [b"a=%20&b=+"]),
     "nothing": ({"content-type": "application/json", "relay-event-type": "raw.form"}, [b""]),
 }
-"""Case C47: bodies that differ from what a parser would write again, as they come over the wire."""
+"""Bodies that differ from what a parser would write again, as they come over the wire."""
 
 
 @pytest.mark.parametrize("chunked", [False, True], ids=["with-length", "chunked"])
@@ -282,7 +278,7 @@ async def test_what_is_signed_are_the_raw_bytes_however_they_came(
             answer = client.post("/v1/events", content=iter(pieces) if chunked else event.body, headers=named_headers)
             assert answer.status_code == 202, answer.text
             events.append(event)
-    await all_closed(running, events)
+    await running.all_closed(len(events), DEADLINE)
     arrived_as_posted(events, subscribed)
     content_types = {event.key: event.content_type for event in events}
     for each in subscribed:

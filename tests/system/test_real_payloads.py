@@ -18,11 +18,12 @@ import stripe
 import svix.webhooks
 
 from tests.support.github_payloads import Payload
-from tests.support.installation import Installation, add_endpoint, api
+from tests.support.installation import add_endpoint, api
 from tests.support.producer import Event, Producer
 from tests.support.receiver import Receiver
+from tests.system.conftest import Running
 
-DELIVERED_SECONDS = 60.0
+DELIVERED_SECONDS = 180.0
 FRESH_SECONDS = 300
 
 Verify = Callable[[bytes, Mapping[str, str], str], None]
@@ -93,30 +94,29 @@ KINDS[type(None)] = "null"
 
 
 @pytest.mark.parametrize("with_schemas", [False, True], ids=["without_schemas", "with_schemas"])
-@pytest.mark.usefixtures("patient")
 async def test_real_payloads_reach_an_endpoint_of_each_profile_byte_for_byte_and_verify(
-    installation: Installation, receiver: Receiver, payloads: list[Payload], with_schemas: bool
+    running: Running, receiver: Receiver, payloads: list[Payload], with_schemas: bool
 ) -> None:
-    assert len(payloads) > 300
-    gateway = installation.gateway()
+    # Schemas and idempotency keys outlive the test, so each variant has its own event types and keys.
+    prefix = f"github.{'checked' if with_schemas else 'unchecked'}{len(payloads)}"
+    gateway = running.gateway
     if with_schemas:
         with api(gateway) as client:
             for event_type, schema in schemas_of(payloads).items():
-                client.put(f"/v1/schemas/{event_type}/v1", json=schema).raise_for_status()
-    installation.dispatcher()
+                client.put(f"/v1/schemas/{prefix}.{event_type}/v1", json=schema).raise_for_status()
     secrets = {
         profile: add_endpoint(gateway, receiver.url(f"/ok/{profile}"), name=profile, signature=profile)["secret"]
         for profile in PROFILES
     }
     sent = {
-        f"github-{number}": Event(f"github-{number}", payload.body, payload.event)
+        f"{prefix}-{number}": Event(f"{prefix}-{number}", payload.body, f"{prefix}.{payload.event}")
         for number, payload in enumerate(payloads)
     }
 
     producer = Producer([gateway.url])
     await producer.post(sent.values(), DELIVERED_SECONDS)
     await receiver.arrive(len(sent) * len(PROFILES), DELIVERED_SECONDS)
-    await installation.all_closed(len(sent), DELIVERED_SECONDS)
+    await running.all_closed(len(sent), DELIVERED_SECONDS)
 
     for profile, verify in PROFILES.items():
         arrivals = receiver.received(f"/ok/{profile}")

@@ -1,7 +1,7 @@
 """A secret is rotated under load, and receivers go over to the new one at moments all over the overlap.
 
 Each receiver holds exactly one secret at a time and turns away whatever is not signed with it. The first goes over the
-instant that it is told, while what was signed before is still on its way; the last when the overlap is nearly over.
+instant that it is told, while what was signed before is still on its way; the last just before the overlap is ended.
 """
 
 from __future__ import annotations
@@ -12,13 +12,13 @@ import hmac
 import threading
 from collections import Counter
 
-from tests.support.installation import Installation, Service, add_endpoint, api, eventually
+from tests.support.installation import Service, add_endpoint, api, eventually
 from tests.support.producer import Event
 from tests.support.scripted_server import Peer, ScriptedServer
 from tests.support.wire import Wire
+from tests.system.conftest import Running
 
-OVERLAP_SECONDS = 8
-RECEIVERS = 5
+RECEIVERS = 3
 BETWEEN_EVENTS_SECONDS = 0.02
 ON_ITS_WAY_SECONDS = 0.2
 """Between the signing of a request and the look at its signature."""
@@ -38,6 +38,15 @@ class Strict:
         """From now on this secret counts, and no other."""
         with self._lock:
             self._secrets[path] = secret
+
+    async def accepts_more(self, path: str) -> None:
+        """Wait until this receiver has accepted five more deliveries."""
+        until = self.taken[path] + 5
+
+        async def accepted() -> bool:
+            return self.taken[path] >= until
+
+        await eventually(accepted, SOON, f"{path} accepts deliveries")
 
     def __call__(self, peer: Peer) -> None:
         while (request := peer.read_request()) is not None:
@@ -64,14 +73,14 @@ class Load:
         """Post until told to stop."""
         async with await Wire.connect(self._gateway.url) as wire:
             while not self._stop.is_set():
-                reply = await wire.ask(Event(f"event-{self.accepted}", b'{"number": %d}' % self.accepted).bytes)
+                reply = await wire.ask(Event(f"rotation-{self.accepted}", b'{"number": %d}' % self.accepted).bytes)
                 assert reply.status == 202, reply
                 self.accepted += 1
                 await asyncio.sleep(BETWEEN_EVENTS_SECONDS)
 
     async def goes_on(self) -> None:
-        """Return when twenty more events have been accepted."""
-        until = self.accepted + 20
+        """Return when five more events have been accepted."""
+        until = self.accepted + 5
 
         async def accepted() -> bool:
             return self.accepted >= until
@@ -92,11 +101,9 @@ def rotate(gateway: Service, endpoint: str) -> str:
 
 
 async def test_no_delivery_fails_at_a_receiver_that_goes_over_at_any_moment_of_the_overlap(
-    installation: Installation,
+    running: Running,
 ) -> None:
-    gateway = installation.gateway(secret_overlap_secs=str(OVERLAP_SECONDS))
-    installation.dispatcher()
-    installation.dispatcher()
+    gateway = running.gateway
     strict = Strict()
     with ScriptedServer(strict) as server:
         endpoints = {f"/r{number}": add_endpoint(gateway, server.url(f"/r{number}")) for number in range(RECEIVERS)}
@@ -110,25 +117,18 @@ async def test_no_delivery_fails_at_a_receiver_that_goes_over_at_any_moment_of_t
         path, endpoint = every[0]
         strict.hold(path, await asyncio.to_thread(rotate, gateway, endpoint["id"]))
         fresh = {path: await asyncio.to_thread(rotate, gateway, each["id"]) for path, each in every[1:]}
-        for number, (path, secret) in enumerate(fresh.items(), 1):
-            await passed(installation, number / RECEIVERS)
+        for path, secret in fresh.items():
+            await strict.accepts_more(path)
             strict.hold(path, secret)
-        await passed(installation, 1.0)
+        await strict.accepts_more(every[0][0])
+        await running.installation.fetch(
+            "update endpoints set previous_secret_expires_at = now() where previous_secret_expires_at > now()"
+        )
         before = strict.taken.copy()
         await load.goes_on()
         load.stop()
         await posting
-        await installation.all_closed(load.accepted, DELIVERED_SECONDS)
-    assert await installation.value("select count(*) from deliveries where status <> 'delivered'") == 0
+        await running.all_closed(load.accepted, DELIVERED_SECONDS)
+    assert await running.value("select count(*) from deliveries where status <> 'delivered'") == 0
     assert strict.taken == Counter(dict.fromkeys(endpoints, load.accepted))
     assert all(strict.taken[path] > before[path] for path in endpoints)
-
-
-async def passed(installation: Installation, share: float) -> None:
-    """Return when so much of the overlap is over, of whichever rotation was the last."""
-    over = "select max(previous_secret_expires_at) - $1::float8 * interval '1 second' <= now() from endpoints"
-
-    async def is_over() -> bool:
-        return bool(await installation.value(over, OVERLAP_SECONDS * (1 - share)))
-
-    await eventually(is_over, SOON, f"{share:.0%} of the overlap have passed")

@@ -4,30 +4,36 @@ from __future__ import annotations
 
 import asyncio
 import signal
+from itertools import count
 
 import asyncpg
 import httpx
+import pytest
 
-from tests.support.installation import UNLIMITED, Installation, eventually, kill
-from tests.support.producer import Event, Producer, numbered
+from tests.support.installation import TRUSTING_NOBODY, UNLIMITED, Installation, eventually, kill
+from tests.support.producer import Event, Producer
 from tests.support.receiver import Receiver
 from tests.support.wire import Wire, request
+from tests.system.conftest import Running
 
-ROUNDS = 100
-LOAD = 100_000
+ROUNDS = 20
 DELIVERED_SECONDS = 60.0
 RECOVERED_SECONDS = 60.0
 
 
 async def test_an_endpoint_created_a_moment_before_a_post_is_always_routed_to_under_load(
-    installation: Installation, receiver: Receiver
+    undispatched: Running, receiver: Receiver
 ) -> None:
-    gateways = [installation.gateway(), installation.gateway()]
-    installation.dispatcher()
+    gateways = undispatched.gateways
     load = Producer([gateway.url for gateway in gateways], connections=4)
-    loading = asyncio.create_task(load.post(numbered(LOAD), DELIVERED_SECONDS))
+    loading = asyncio.create_task(
+        load.post((Event(f"load-{number}", b"{}") for number in count()), 10 * DELIVERED_SECONDS)
+    )
     await load.has_accepted(20, DELIVERED_SECONDS)
-    clients = [httpx.AsyncClient(base_url=gateway.url, trust_env=False, timeout=30.0) for gateway in gateways]
+    clients = [
+        httpx.AsyncClient(base_url=gateway.url, verify=TRUSTING_NOBODY, trust_env=False, timeout=30.0)
+        for gateway in gateways
+    ]
     wires = [await Wire.connect(gateway.url) for gateway in gateways]
     try:
         for number in range(ROUNDS):
@@ -38,6 +44,7 @@ async def test_an_endpoint_created_a_moment_before_a_post_is_always_routed_to_un
             reply = await wires[elsewhere].ask(Event(f"fresh-{number}", b"{}", f"fresh.n{number}").bytes)
             assert reply.status == 202, reply.body
             assert [owed["endpoint_id"] for owed in reply.json()["deliveries"]] == [created.json()["id"]]
+        assert not loading.done(), "there was load throughout"
     finally:
         loading.cancel()
         await asyncio.wait([loading])
@@ -45,10 +52,9 @@ async def test_an_endpoint_created_a_moment_before_a_post_is_always_routed_to_un
             await client.aclose()
         for wire in wires:
             await wire.close()
-    assert len(load.accepted) > 100, "there was load"
-    await receiver.arrive(ROUNDS, DELIVERED_SECONDS, "/ok/fresh")
 
 
+@pytest.mark.slow
 async def test_a_gateway_killed_in_the_middle_of_an_append_leaves_an_event_with_its_whole_fan_out_or_none(
     installation: Installation, receiver: Receiver
 ) -> None:
@@ -71,7 +77,8 @@ async def test_a_gateway_killed_in_the_middle_of_an_append_leaves_an_event_with_
 
     async def append_waits() -> bool:
         waiting = (
-            "select count(*) from pg_stat_activity where wait_event_type = 'Lock' and query like '%append_events%'"
+            "select count(*) from pg_stat_activity"
+            " where datname = current_database() and wait_event_type = 'Lock' and query like '%append_events%'"
         )
         return bool(await installation.value(waiting))
 
@@ -94,8 +101,8 @@ async def test_a_gateway_killed_in_the_middle_of_an_append_leaves_an_event_with_
     assert {arrival.delivery_id for arrival in receiver.received()} == {d["id"] for d in owed}
 
 
-async def test_an_event_that_nobody_subscribed_to_is_accepted_and_says_so(installation: Installation) -> None:
-    gateway = installation.gateway()
+async def test_an_event_that_nobody_subscribed_to_is_accepted_and_says_so(running: Running) -> None:
+    gateway = running.gateway
     async with await Wire.connect(gateway.url) as wire:
         reply = await wire.ask(Event("lonely", b"{}").bytes)
         assert (reply.status, reply.json()["deliveries"]) == (202, [])

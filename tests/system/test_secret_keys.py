@@ -9,6 +9,7 @@ from collections.abc import Sequence
 
 import asyncpg
 import httpx
+import pytest
 
 from relay.domain.secret import Secret
 from relay.store.vault import Vault, new_key
@@ -62,6 +63,19 @@ async def under(installation: Installation, key: Secret) -> int:
     return int(await installation.value("select count(*) from secrets where key_id = $1", Vault([key]).newest))
 
 
+def key_notes(service: Service) -> list[str]:
+    """Return the details of the service's `secret_keys` log events."""
+    lines = map(json.loads, service.log.read_text().splitlines())
+    return [line["detail"] for line in lines if line["event"] == "secret_keys"]
+
+
+async def assert_reencryption_is_refused(installation: Installation, new: Secret, old: Secret) -> None:
+    refused = begin(installation, [new, old])
+    _, errors = await asyncio.to_thread(refused.communicate, timeout=SOON)
+    assert (refused.returncode, len(errors.splitlines())) == (1, 1), errors
+    assert await under(installation, new) == 0
+
+
 def rotate(gateway: Service, endpoint: str) -> str:
     with api(gateway) as client:
         answer = client.post(f"/v1/endpoints/{endpoint}/rotate-secret", json={})
@@ -77,6 +91,7 @@ def is_signed_with(secret: str, receiver: Receiver) -> bool:
     return signature in (arrival.header("relay-signature") or "").split(",")
 
 
+@pytest.mark.slow
 async def test_a_key_is_changed_while_secrets_rotate_and_reencryptions_are_killed(
     installation: Installation, receiver: Receiver
 ) -> None:
@@ -85,13 +100,12 @@ async def test_a_key_is_changed_while_secrets_rotate_and_reencryptions_are_kille
     gateway = both[0]
     endpoint = add_endpoint(gateway, receiver.url())
     await stock(installation, old, MANY)
-    refused = await asyncio.to_thread(begin(installation, [new, old]).communicate)
-    assert b"restart all of them" in refused[1]
+    await assert_reencryption_is_refused(installation, new, old)
 
     await asyncio.to_thread(restarted, both, [old, new])
     await asyncio.to_thread(restarted, both, [new, old])
 
-    assert all("run `relay keys reencrypt`" in each.log_tail() for each in both)
+    assert all("relay keys reencrypt" in key_notes(each)[-1] for each in both)
 
     first = begin(installation, [new, old])
     await eventually(lambda: _is_begun(installation, new), SOON, "some secrets are under the new key")
@@ -109,17 +123,33 @@ async def test_a_key_is_changed_while_secrets_rotate_and_reencryptions_are_kille
     assert await under(installation, old) == 0
 
     await asyncio.to_thread(restarted, both, [new, old])
-    assert all("1 of the 2 keys in RELAY_SECRET_KEYS is retired" in each.log_tail() for each in both)
+    assert all(Vault([old]).newest.hex()[:8] in key_notes(each)[-1] for each in both)
     await asyncio.to_thread(restarted, both, [new])
     assert post(gateway, b'{"type":"b"}').status_code == 202
     await installation.all_closed(1, SOON)
     assert is_signed_with(secrets[-1], receiver)
 
 
+async def test_reencryption_waits_until_a_service_has_started_with_the_new_key(installation: Installation) -> None:
+    old, new = Secret(installation.environment["RELAY_SECRET_KEYS"]), new_key()
+    dispatcher = installation.dispatcher()
+    await stock(installation, old, 3)
+    assert dispatcher.started
+    await assert_reencryption_is_refused(installation, new, old)
+
+    await asyncio.to_thread(restarted, [dispatcher], [new, old])
+    assert "relay keys reencrypt" in key_notes(dispatcher)[-1]
+    reencryption = begin(installation, [new, old])
+    _, errors = await asyncio.to_thread(reencryption.communicate, timeout=SOON)
+    assert reencryption.returncode == 0, errors
+    assert (await under(installation, old), await under(installation, new)) == (0, 3)
+
+
 async def _is_begun(installation: Installation, key: Secret) -> bool:
     return await under(installation, key) > 0
 
 
+@pytest.mark.slow
 def test_the_key_of_an_embedded_database_is_changed_by_its_key_file(alone: Installation, receiver: Receiver) -> None:
     service = alone.up("--dev")
     endpoint = add_endpoint(service, receiver.url())

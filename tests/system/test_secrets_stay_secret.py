@@ -20,6 +20,7 @@ import pytest
 from tests.support.collector import Collector
 from tests.support.installation import (
     UNLIMITED,
+    UNRESOLVABLE_HOST,
     Installation,
     Service,
     api,
@@ -30,6 +31,7 @@ from tests.support.installation import (
 )
 from tests.support.receiver import Receiver
 from tests.support.scripted_server import Peer, ScriptedServer
+from tests.system.conftest import PATIENT
 
 WITHIN = 60.0
 
@@ -97,7 +99,7 @@ def echoing() -> Iterator[ScriptedServer]:
 async def test_no_secret_is_in_anything_that_can_be_read(
     installation: Installation, receiver: Receiver, echoing: ScriptedServer, collector: Collector
 ) -> None:
-    installation.environment |= {
+    installation.environment |= PATIENT | {
         "RELAY_OTLP_ENDPOINT": collector.url,
         "RELAY_LOG_LEVEL": "debug",
         "RELAY_RETRY_MAX_ATTEMPTS": "2",
@@ -110,11 +112,12 @@ async def test_no_secret_is_in_anything_that_can_be_read(
     with reading(gateway) as reader, ScriptedServer(not_tls) as plain:
         endpoints = [make(reader, url) for url in urls(receiver, echoing, plain)]
         endpoints += make_chats(reader)
-        forbidden = make(reader, f"http://localhost/hook?token={URL_TOKEN}")
+        forbidden = make(reader, receiver.url(f"/ok?token={URL_TOKEN}"))
         await installation.fetch(
             "update endpoints set url = $2 where id = $1::uuid",
             forbidden["id"].removeprefix("ep_"),
-            f"http://169.254.169.254/hook?token={URL_TOKEN}",
+            # The unspecified address means this machine. It is forbidden even where private endpoints are allowed.
+            f"http://0.0.0.0:{receiver.port}/ok?token={URL_TOKEN}",
         )
         provoke(reader, endpoints[0])
         reader.call("POST", f"/v1/endpoints/{endpoints[0]['id']}/rotate-secret")
@@ -183,13 +186,20 @@ def urls(receiver: Receiver, echoing: ScriptedServer, plain: ScriptedServer) -> 
         receiver.url(f"/reset?at=start&{token}"),
         receiver.url(f"/redirect?{token}"),
         f"http://127.0.0.1:{free_port()}/hook?{token}",
-        f"http://nowhere.invalid/hook?{token}",
+        f"http://{UNRESOLVABLE_HOST}/hook?{token}",
         f"https://127.0.0.1:{plain.port}/hook?{token}",
     ]
 
 
 def make(reader: Reader, url: str) -> dict[str, Any]:
-    fields = {"url": url, "secret": SIGNING, "headers": KEPT, "event_types": ["secret.used"], "timeout_seconds": 1.5}
+    fields = {
+        "url": url,
+        "secret": SIGNING,
+        "headers": KEPT,
+        "event_types": ["secret.used"],
+    }
+    if "/hang" in url:
+        fields["timeout_seconds"] = 0.3
     return dict(reader.call("POST", "/v1/endpoints", fields | UNLIMITED, expect=201))
 
 
@@ -213,8 +223,8 @@ def provoke(reader: Reader, endpoint: dict[str, Any]) -> None:
     """Everything that is refused with a secret in it."""
     url = endpoint["url"]
     refused: list[dict[str, Any]] = [
-        {"url": f"http://user:{USERINFO}@example.test/"},
-        {"url": f"http://example.test/#{URL_TOKEN}"},
+        {"url": f"http://user:{USERINFO}@localhost/"},
+        {"url": f"http://localhost/#{URL_TOKEN}"},
         {"url": url, "secret": "\x7f" + SIGNING},
         {"url": url, "secret": [SIGNING]},
         {"url": url, "signature": "standard", "secret": BEARER},

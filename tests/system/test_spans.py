@@ -9,8 +9,9 @@ import pytest
 from opentelemetry.proto.trace.v1.trace_pb2 import Span
 
 from tests.support.collector import Collector, attributes
-from tests.support.installation import Installation, Service, add_endpoint, api, eventually, metrics, post
+from tests.support.installation import Installation, Service, add_endpoint, api, eventually, free_port, metrics, post
 from tests.support.receiver import Receiver
+from tests.system.conftest import PATIENT, Running, borrowed, shared_installation
 
 TRACE, SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 WITHIN = 60.0
@@ -22,16 +23,34 @@ KINDS = {
 }
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def collector() -> Iterator[Collector]:
     with Collector() as running:
         yield running
 
 
+@pytest.fixture(scope="module")
+def traced(collector: Collector, request: pytest.FixtureRequest) -> Iterator[Installation]:
+    for installation in shared_installation(request, PATIENT | {"RELAY_OTLP_ENDPOINT": collector.url}):
+        installation.gateway()
+        installation.dispatcher()
+        yield installation
+
+
 @pytest.fixture
-def services(installation: Installation, collector: Collector) -> tuple[Service, Service]:
-    installation.environment["RELAY_OTLP_ENDPOINT"] = collector.url
-    return installation.gateway(), installation.dispatcher()
+def services(traced: Installation) -> Iterator[list[Service]]:
+    with borrowed(traced):
+        yield traced.services
+
+
+async def spans_of(collector: Collector, trace_id: str, count: int) -> list[Span]:
+    """Wait for this many spans of one trace, and return all of its spans."""
+
+    async def arrived() -> list[Span]:
+        found = [span for span in list(collector.spans) if span.trace_id.hex() == trace_id]
+        return found if len(found) >= count else []
+
+    return await eventually(arrived, WITHIN, f"{count} spans of trace {trace_id}")
 
 
 def by_kind(spans: list[Span]) -> dict[str, Span]:
@@ -42,16 +61,14 @@ def by_kind(spans: list[Span]) -> dict[str, Span]:
 
 
 async def test_a_senders_trace_goes_through_relay_to_the_receiver(
-    services: tuple[Service, Service], receiver: Receiver, collector: Collector
+    services: list[Service], receiver: Receiver, collector: Collector
 ) -> None:
     gateway, dispatcher = services
     add_endpoint(gateway, receiver.url("/ok"), name="ledger")
     receipt = post(gateway, b'{"type": "invoice.paid"}', traceparent=f"00-{TRACE}-{SPAN}-01").json()
     (arrival,) = await receiver.arrive(1, WITHIN)
-    assert gateway.stop() == dispatcher.stop() == 0
 
-    spans = by_kind(collector.until(4))
-    assert {span.trace_id.hex() for span in spans.values()} == {TRACE}
+    spans = by_kind(await spans_of(collector, TRACE, 4))
     assert [spans[name].parent_span_id.hex() for name in ("server", "producer", "consumer", "client")] == [
         SPAN,
         spans["server"].span_id.hex(),
@@ -64,13 +81,17 @@ async def test_a_senders_trace_goes_through_relay_to_the_receiver(
     assert attributes(spans["consumer"])["relay.delivery.id"] == receipt["deliveries"][0]["id"]
     assert attributes(spans["producer"])["relay.receipt.id"] == receipt["receipt_id"]
     assert {resource["service.name"] for resource in collector.resources} == {"relay-gateway", "relay-dispatcher"}
-    lines = [json.loads(line) for line in dispatcher.log.read_text().splitlines()]
-    (ended,) = [line for line in lines if line["event"] == "delivery_acked"]
-    assert (ended["trace_id"], ended["delivery_id"]) == (TRACE, receipt["deliveries"][0]["id"])
+
+    async def logged() -> list[str]:
+        return [line for line in dispatcher.log.read_text().split("\n")[:-1] if TRACE in line]
+
+    (ended,) = map(json.loads, await eventually(logged, WITHIN, "the delivery is logged"))
+    assert (ended["event"], ended["trace_id"]) == ("delivery_acked", TRACE)
+    assert ended["delivery_id"] == receipt["deliveries"][0]["id"]
 
 
 async def test_what_no_sender_traces_is_traced_from_here_on(
-    services: tuple[Service, Service], receiver: Receiver, collector: Collector
+    services: list[Service], receiver: Receiver, collector: Collector
 ) -> None:
     gateway, _ = services
     add_endpoint(gateway, receiver.url("/ok"), name="ledger")
@@ -78,10 +99,9 @@ async def test_what_no_sender_traces_is_traced_from_here_on(
         answer = client.post("/v1/events/batch", json=[{"type": "a", "payload": 1}, {"type": "b", "payload": 2}])
     assert answer.status_code == 202
     arrivals = await receiver.arrive(2, WITHIN)
-    spans = collector.until(6)
+    spans = await spans_of(collector, dict(arrivals[0].headers)["traceparent"].split("-")[1], 6)
     (producer,) = [span for span in spans if span.kind == Span.SPAN_KIND_PRODUCER]
     assert attributes(producer)["messaging.batch.message_count"] == 2
-    assert {span.trace_id for span in spans} == {producer.trace_id}
     links = [link.span_id for span in spans if span.kind == Span.SPAN_KIND_CONSUMER for link in span.links]
     assert links == [producer.span_id] * 2
     requests = {span.span_id.hex() for span in spans if span.kind == Span.SPAN_KIND_CLIENT}
@@ -89,19 +109,20 @@ async def test_what_no_sender_traces_is_traced_from_here_on(
 
 
 async def test_a_refused_request_has_a_span_and_publishes_nothing(
-    services: tuple[Service, Service], collector: Collector
+    services: list[Service], collector: Collector
 ) -> None:
     gateway, _ = services
-    assert post(gateway, b"no json").status_code == 400
-    (span,) = collector.until(1)
+    trace_id = TRACE[::-1]
+    assert post(gateway, b"no json", traceparent=f"00-{trace_id}-{SPAN}-01").status_code == 400
+    (span,) = await spans_of(collector, trace_id, 1)
     assert (span.kind, attributes(span)["http.response.status_code"]) == (Span.SPAN_KIND_SERVER, 400)
 
 
 async def test_a_collector_that_is_away_delays_neither_deliveries_nor_the_end_and_is_told(
-    installation: Installation, receiver: Receiver
+    undispatched: Running, receiver: Receiver
 ) -> None:
-    installation.environment["RELAY_OTLP_ENDPOINT"] = "http://127.0.0.1:1"
-    gateway, dispatcher = installation.gateway(), installation.dispatcher()
+    gateway = undispatched.gateway
+    dispatcher = undispatched.installation.dispatcher(otlp_endpoint=f"http://127.0.0.1:{free_port()}")
     add_endpoint(gateway, receiver.url("/ok"), name="ledger")
     assert post(gateway, b'{"type": "invoice.paid"}').status_code == 202
     await receiver.arrive(1, WITHIN)
@@ -110,5 +131,5 @@ async def test_a_collector_that_is_away_delays_neither_deliveries_nor_the_end_an
         return metrics(dispatcher)["relay_spans_dropped_total"] == 2
 
     await eventually(counted, WITHIN, "the spans of the attempt are counted")
-    assert gateway.stop() == dispatcher.stop() == 0
+    assert dispatcher.stop() == 0
     assert '"event":"spans_dropped"' in dispatcher.log.read_text()

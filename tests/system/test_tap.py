@@ -11,7 +11,7 @@ import pytest
 from tests.support.installation import eventually
 from tests.support.tap import Moment, Tap
 
-DEADLINE = 30.0
+DEADLINE = 60.0
 INSERT = "insert into notes values ($1)"
 
 

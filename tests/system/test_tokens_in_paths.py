@@ -1,4 +1,4 @@
-"""Case C169: a chat's token is in the path of the url that is called, and nowhere else, whatever goes wrong with it.
+"""A chat's token is in the path of the url that is called, and nowhere else, whatever goes wrong with it.
 
 The platform is a host that is dead, one that speaks no TLS, one that says nothing, and one that answers 404 with the
 path of the request in its page. Then everything that anybody can read is searched: the streams of both processes at
@@ -19,6 +19,7 @@ import pytest
 from tests.support.collector import Collector
 from tests.support.installation import UNLIMITED, Installation, Service, api, eventually, free_port, metrics, post
 from tests.support.scripted_server import Peer, ScriptedServer
+from tests.system.conftest import PATIENT
 
 WITHIN = 60.0
 BOT = "123456:AAtesttesttesttesttesttesttesttest"
@@ -67,8 +68,9 @@ PLATFORMS: dict[str, Callable[[], AbstractContextManager[str]]] = {
 class Reader:
     """Keeps every answer of the API."""
 
-    def __init__(self, gateway: Service) -> None:
+    def __init__(self, gateway: Service, timeout_seconds: float) -> None:
         self.gateway = gateway
+        self.timeout_seconds = timeout_seconds
         self.answers: list[str] = []
 
     def call(self, method: str, path: str, body: Any = None) -> httpx.Response:
@@ -84,25 +86,29 @@ class Reader:
             "url": url,
             "secret": secret,
             "event_types": ["secret.used"],
-            "timeout_seconds": 1.0,
+            "timeout_seconds": self.timeout_seconds,
             "retry": {"max_attempts": 1},
         }
         return self.call("POST", "/v1/endpoints", {**fields, **UNLIMITED, "transport": transport})
 
 
+# test_secrets_stay_secret.py searches the same outputs for chat tokens in `make test`.
+@pytest.mark.slow
 @pytest.mark.parametrize("trouble", PLATFORMS)
 async def test_a_token_in_a_path_is_nowhere_else(installation: Installation, trouble: str) -> None:
     with PLATFORMS[trouble]() as platform, Collector() as collector:
-        installation.environment |= {
+        installation.environment |= PATIENT | {
             "RELAY_OTLP_ENDPOINT": collector.url,
             "RELAY_LOG_LEVEL": "debug",
             "RELAY_TELEGRAM_URL": platform,
             "RELAY_DISCORD_URL": f"{platform}/api",
         }
-        gateway, dispatcher = installation.gateway(), installation.dispatcher()
-        reader = Reader(gateway)
+        gateway = installation.gateway()
+        reader = Reader(gateway, timeout_seconds=1.0 if trouble == "silent" else 30.0)
         endpoints = [reader.make("telegram://42", BOT).json(), reader.make("discord://123456789012345678", HOOK).json()]
         pasted(reader)
+        # Start it only now: `pasted` names real hosts, and has shown that none of them was stored.
+        dispatcher = installation.dispatcher()
         receipt = post(gateway, b'{"a": 1}', relay_event_type="secret.used").json()
         await buried(installation, len(receipt["deliveries"]))
         read(reader, receipt, endpoints)
@@ -130,7 +136,7 @@ def pasted(reader: Reader) -> None:
     urls = [
         f"https://api.telegram.org/bot{BOT}/sendMessage",
         f"https://discord.com/api/webhooks/123456789012345678/{HOOK}",
-        "https://user:hunter2@example.test/?token=s3cret",
+        "https://user:hunter2@localhost/?token=s3cret",
     ]
     refused = [reader.make("telegram://42", BOTFATHER), reader.make("discord://123456789012345678", urls[1])]
     refused += [reader.call("POST", "/v1/endpoints", {"url": url}) for url in urls]

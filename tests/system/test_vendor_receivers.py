@@ -18,7 +18,19 @@ import pytest
 
 from tests.docs.tree import ROOT
 from tests.support.installation import add_endpoint, api, eventually, post
-from tests.support.vendors import GITHUB_DOCUMENTED, GITHUB_NPM, RELAY_DOCUMENTED, VENDORS, Hook, Library, Seen, Vendors
+from tests.support.receiver import Receiver
+from tests.support.vendors import (
+    GITHUB_DOCUMENTED,
+    GITHUB_NPM,
+    RELAY_DOCUMENTED,
+    STANDARD_PYPI,
+    STRIPE_PYPI,
+    VENDORS,
+    Hook,
+    Library,
+    Seen,
+    Vendors,
+)
 from tests.system.conftest import Running
 
 DEADLINE = 60.0
@@ -27,17 +39,22 @@ RETRY = {"max_attempts": 3, "base_seconds": 1.5, "max_seconds": 1.5, "window_sec
 """With its jitter still more than a second between two attempts, so their timestamps differ."""
 
 LIBRARIES = (RELAY_DOCUMENTED, GITHUB_DOCUMENTED, *VENDORS)
-each_library = pytest.mark.parametrize("library", LIBRARIES, ids=str)
-each_overlapping_library = pytest.mark.parametrize(
-    "library", [library for library in LIBRARIES if library.profile != "github"], ids=str
-)
-each_standard_library = pytest.mark.parametrize(
-    "library", [library for library in LIBRARIES if library.profile == "standard"], ids=str
-)
+ONE_PER_PROFILE = (RELAY_DOCUMENTED, GITHUB_DOCUMENTED, STANDARD_PYPI, STRIPE_PYPI)
+
+
+def parametrize(libraries, fast=ONE_PER_PROFILE):
+    """Parametrize a test by library. `make test` runs only the libraries in `fast`."""
+    cases = [pytest.param(each, marks=() if each in fast else pytest.mark.slow) for each in libraries]
+    return pytest.mark.parametrize("library", cases, ids=str)
+
+
+each_library = parametrize(LIBRARIES)
+each_overlapping_library = parametrize(library for library in LIBRARIES if library.profile != "github")
+each_standard_library = parametrize(library for library in LIBRARIES if library.profile == "standard")
 
 BODY = rb"""{"b":1.0,"a":0.0,"esc":"\u001B","sl":"\/","e":1E400,"big":12345678901234567890123,"dup":1,"dup":2,
   "u":"\u00e9""" + 'é", "pretty": [\r\n\t1,\n\t2\n]\n}\n'.encode()
-"""Case C46: what a second serialiser would write otherwise."""
+"""What a second serialiser would write otherwise."""
 
 _numbers = count(1)
 
@@ -108,7 +125,7 @@ def subscribe(running: Running, vendors: Vendors, library: Library, **fields: ob
     return Subscription(running, hook, endpoint, f"proof.{name}")
 
 
-@each_library
+@pytest.mark.parametrize("library", LIBRARIES, ids=str)
 async def test_the_library_verifies_the_bytes_that_were_posted_with_the_secret_that_the_api_showed(
     running: Running, vendors: Vendors, library: Library
 ) -> None:
@@ -116,7 +133,7 @@ async def test_the_library_verifies_the_bytes_that_were_posted_with_the_secret_t
     assert (seen.status, seen.sha256) == (204, hashlib.sha256(BODY).hexdigest())
 
 
-@each_library
+@parametrize(LIBRARIES, fast=[RELAY_DOCUMENTED])
 async def test_a_receiver_with_another_secret_refuses_and_the_delivery_is_a_dead_letter(
     running: Running, vendors: Vendors, library: Library
 ) -> None:
@@ -127,7 +144,7 @@ async def test_a_receiver_with_another_secret_refuses_and_the_delivery_is_a_dead
     assert dead["reason"] == "permanent_failure"
 
 
-@each_library
+@parametrize(LIBRARIES, fast=[RELAY_DOCUMENTED])
 async def test_one_flipped_bit_anywhere_in_the_body_is_refused(
     running: Running, vendors: Vendors, library: Library
 ) -> None:
@@ -180,7 +197,7 @@ async def test_githubs_one_signature_is_of_the_new_secret_at_once_so_a_receiver_
     assert (await subscription.deliver()).status == 204
 
 
-@pytest.mark.parametrize("registry", ["none", "pypi", "npm"])
+@pytest.mark.parametrize("registry", ["none", "pypi", pytest.param("npm", marks=pytest.mark.slow)])
 async def test_a_retry_is_signed_anew_at_its_own_time_under_the_same_delivery_id(
     running: Running, vendors: Vendors, registry: str
 ) -> None:
@@ -206,7 +223,7 @@ async def test_a_retry_is_signed_anew_at_its_own_time_under_the_same_delivery_id
             group.create_task(retry(library, subscription))
 
 
-@each_library
+@parametrize(LIBRARIES, fast=[RELAY_DOCUMENTED])
 async def test_a_replay_is_the_same_delivery_with_the_same_bytes_signed_anew(
     running: Running, vendors: Vendors, library: Library
 ) -> None:
@@ -283,10 +300,10 @@ NO_SECRETS = {
 
 @pytest.mark.parametrize("secret", NO_SECRETS.values(), ids=NO_SECRETS.keys())
 async def test_a_secret_that_the_standards_library_would_not_take_is_refused_when_it_is_written(
-    running: Running, secret: str
+    running: Running, receiver: Receiver, secret: str
 ) -> None:
     wanted = {
-        "url": "http://127.0.0.1:9/hook",
+        "url": receiver.url(),
         "signature": "standard",
         "secret": secret,
         "event_types": ["proof.none"],

@@ -5,31 +5,56 @@ from __future__ import annotations
 import json
 import signal
 
+import pytest
+
 from relay.metrics.glossary import FIELDS, events
-from tests.support.installation import Installation, add_endpoint, eventually, free_port, kill, post
+from tests.support.installation import Installation, Service, add_endpoint, eventually, free_port, kill, post
 from tests.support.receiver import Receiver
+from tests.system.conftest import Running
 
 WITHIN = 60.0
 MOST_TIMES = {"claim_ms", "gate_ms", "send_ms", "persist_ms", "total_ms"}
 IDS = {"delivery_id", "receipt_id", "event_id", "event_type", "tenant", "consumer", "attempt", "generation"}
 
 
-async def test_every_line_is_an_object_of_documented_words(installation: Installation, receiver: Receiver) -> None:
-    installation.environment |= {"RELAY_LOG_LEVEL": "debug", "RELAY_RETRY_MAX_ATTEMPTS": "2"}
-    gateway, dispatcher = installation.gateway(), installation.dispatcher()
+def logged(*services: Service) -> list[dict]:
+    """Return the complete lines of the services' logs."""
+    return [json.loads(line) for each in services for line in each.log.read_text().split("\n")[:-1]]
+
+
+def assert_documented(lines: list[dict]) -> None:
+    assert {line["event"] for line in lines} - set(events()) == set()
+    assert {name for line in lines for name in line} - set(FIELDS) == set()
+
+
+async def test_every_line_is_an_object_of_documented_words(running: Running, receiver: Receiver) -> None:
+    """The shared logs also hold whatever earlier tests caused."""
+    gateway, dispatcher = running.installation.services
     add_endpoint(gateway, receiver.url("/ok"), name="ledger")
     add_endpoint(gateway, f"http://127.0.0.1:{free_port()}/gone", name="gone", retry={"max_attempts": 2})
     add_endpoint(gateway, receiver.url("/status/404"), name="refusing")
-    post(gateway, b"{}", relay_event_type="invoice.paid")
     post(gateway, b"no type")
+    receipt_id = post(gateway, b"{}", relay_event_type="invoice.paid").json()["receipt_id"]
 
-    async def told() -> bool:
-        log = dispatcher.log.read_text()
-        return log.count('"event":"delivery_dead"') == 2 and '"event":"delivery_acked"' in log
+    async def outcomes() -> list[dict]:
+        own = [line for line in logged(dispatcher) if line.get("receipt_id") == receipt_id]
+        found = [line for line in own if line["event"].startswith("delivery_")]
+        return found if len(found) >= 4 else []
 
-    await eventually(told, WITHIN, "how each delivery ended is told")
-    worker = dispatcher.worker()
-    kill(worker, signal.SIGKILL)
+    ended = await eventually(outcomes, WITHIN, "all four attempts are logged")
+    lines = logged(gateway, dispatcher)
+    assert_documented(lines)
+    assert {"request_served", "deliveries_claimed"} <= {line["event"] for line in lines}
+    assert {line["event"] for line in ended} == {"delivery_acked", "delivery_retries", "delivery_dead"}
+    assert [line for line in ended if not line.keys() >= IDS | MOST_TIMES] == []
+    assert {line["error_class"] or line["status_code"] for line in ended} == {200, 404, "connect_refused"}
+
+
+@pytest.mark.slow
+async def test_the_lines_about_a_killed_worker_and_a_stop_are_documented(installation: Installation) -> None:
+    installation.environment["RELAY_LOG_LEVEL"] = "debug"
+    gateway, dispatcher = installation.gateway(), installation.dispatcher()
+    kill(dispatcher.worker(), signal.SIGKILL)
 
     async def succeeded() -> bool:
         return dispatcher.log.read_text().count('"event":"process_started"') == 2
@@ -37,11 +62,6 @@ async def test_every_line_is_an_object_of_documented_words(installation: Install
     await eventually(succeeded, WITHIN, "the next worker starts")
     assert gateway.stop() == dispatcher.stop() == 0
 
-    lines = [json.loads(line) for each in installation.services for line in each.log.read_text().splitlines()]
-    assert {line["event"] for line in lines} - set(events()) == set()
-    assert {name for line in lines for name in line} - set(FIELDS) == set()
-    assert {"notice", "request_served", "deliveries_claimed"} <= {line["event"] for line in lines}
-    ended = [line for line in lines if line["event"].startswith("delivery_")]
-    assert {line["event"] for line in ended} == {"delivery_acked", "delivery_retries", "delivery_dead"}
-    assert [line for line in ended if not line.keys() >= IDS | MOST_TIMES] == []
-    assert {line["error_class"] or line["status_code"] for line in ended} == {200, 404, "connect_refused"}
+    lines = logged(gateway, dispatcher)
+    assert_documented(lines)
+    assert "notice" in {line["event"] for line in lines}
