@@ -26,8 +26,8 @@ from playwright.async_api import Browser, BrowserContext, ConsoleMessage, Dialog
 from tests.support.tools import downloaded, node, node_modules, unpacked_program
 
 NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
-VERSION_SECONDS = 20.0
-ANSWER_MS = 30_000.0
+VERSION_SECONDS = 120.0
+ANSWER_MS = 120_000.0
 """How long a browser is waited for, whatever it is to do; the machine may be busy with other tests."""
 
 AXE_RULES = ("wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice")

@@ -11,7 +11,7 @@ import json
 import tempfile
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -28,7 +28,7 @@ from tests.support.installation import (
 from tests.support.postgres import throwaway_server
 from tests.support.receiver import Receiver
 
-SEEN_SECONDS = 60.0
+SEEN_SECONDS = 120.0
 ORDER = {
     "order": "o-7",
     "total": 49.90,
@@ -61,6 +61,8 @@ class Scene:
     admin: str
     read: str = ""
     read_id: str = ""
+    operator: str = ""
+    """The secret of an operator key."""
     receipts: dict[str, str] = field(default_factory=dict)
     endpoints: dict[str, str] = field(default_factory=dict)
     looked_at: list[str] = field(default_factory=list)
@@ -68,14 +70,14 @@ class Scene:
     schemas: list[str] = field(default_factory=list)
     """Names of schemas with their versions, `order.paid/v1`."""
     nowhere: str = f"http://{LOOPBACK}:9/"
-    """A url that an endpoint may have to which nothing is to be sent."""
+    """A URL for endpoints that should receive nothing. `stage` points it at the scene's own receiver."""
 
     @contextmanager
     def api(self) -> Iterator[httpx.Client]:
         """The API for the admin's key."""
         headers = {"authorization": f"Bearer {self.admin}"}
         with httpx.Client(
-            base_url=self.gateway.url, headers=headers, timeout=30.0, trust_env=False, verify=TRUSTING_NOBODY
+            base_url=self.gateway.url, headers=headers, timeout=SEEN_SECONDS, trust_env=False, verify=TRUSTING_NOBODY
         ) as client:
             yield client
 
@@ -85,6 +87,15 @@ class Scene:
             answer = client.request(method, path, json=body)
         assert answer.is_success, f"{method} {path}: {answer.text}"
         return answer.json() if answer.content else None
+
+    def new_tenant(self) -> Scene:
+        """Create a tenant on the same processes, and return its empty scene."""
+        tenant = self._as_operator("/v1/tenants", {"name": "Another tenant"})["id"]
+        key = self._as_operator("/v1/keys", {"name": "operations", "scopes": ["admin"], "tenant": tenant})
+        return Scene(self.installation, self.gateway, key["secret"], operator=self.operator, nowhere=self.nowhere)
+
+    def _as_operator(self, path: str, body: Any) -> Any:
+        return replace(self, admin=self.operator).call("POST", path, body)
 
     def endpoint(self, name: str, url: str, **fields: Any) -> str:
         """A new endpoint that no rate holds back soon, unless the fields say otherwise."""
@@ -123,12 +134,13 @@ def _all(status: str) -> Callable[[Mapping[str, Delivery]], bool]:
 def started(installation: Installation, port: int) -> Scene:
     """A gateway with two workers and a dispatcher, and a key each that may change things and look."""
     installation.environment |= STAYS
-    made = installation.run("keys", "create", "operations", "--local", "--json")
+    made = installation.run("keys", "create", "operator", "--local", "--scope", "operator", "--json")
     assert made.returncode == 0, made.stderr
-    admin = json.loads(made.stdout)["secret"]
+    operator = json.loads(made.stdout)["secret"]
     gateway = installation.gateway(bind=f"{LOOPBACK}:{port}", workers="2")
     installation.dispatcher()
-    scene = Scene(installation, gateway, admin)
+    scene = Scene(installation, gateway, operator, operator=operator)
+    scene.admin = scene.call("POST", "/v1/keys", {"name": "operations", "scopes": ["admin"]})["secret"]
     key = scene.call("POST", "/v1/keys", {"name": "looks-on", "scopes": ["read"]})
     scene.read, scene.read_id = key["secret"], key["id"]
     return scene
@@ -137,6 +149,7 @@ def started(installation: Installation, port: int) -> Scene:
 async def stage(scene: Scene, receiver: Receiver) -> None:
     """Bring everything about that there is to see."""
     at, receipts = receiver.url, scene.receipts
+    scene.nowhere = at("/ok/nowhere")
     for name, path in (
         ("ledger-writer", "/ok/ledger"),
         ("mailer", "/slow/mailer?ms=120"),

@@ -2,24 +2,36 @@
 
 from __future__ import annotations
 
+import asyncio
+import re
 from collections.abc import AsyncIterator, Iterator, Mapping
 from contextlib import AsyncExitStack
-from pathlib import Path
 from typing import Any
 
+import httpx
 import pytest
+import pytest_asyncio
 from playwright.async_api import Browser, Page, expect
 
+from relay.console.sessions import COOKIE
+from tests.api.database import async_fixture
 from tests.support.browser import ANSWER_MS, BrowserProgram, Watch, axe_source, find_browser, running, watched
-from tests.support.database import Server
-from tests.support.installation import Installation
+from tests.support.database import TEMPLATE, Server
+from tests.support.installation import TRUSTING_NOBODY, Installation
 from tests.support.scene import Scene, scene
-from tests.system.conftest import ended, fresh_database, pytest_runtest_makereport, template_database
+from tests.support.verified import assert_right
 
-__all__ = ["pytest_runtest_makereport", "template_database"]  # a hook and a fixture
+PATIENT = {"RELAY_READ_TIMEOUT_SECS": "30", "RELAY_TOTAL_TIMEOUT_SECS": "30", "RELAY_LEASE_SECS": "40"}
+"""Settings that keep a slow receiver on a busy machine from counting as a failed one."""
 
 # a claim about a page waits as long as an action does; Playwright's own five seconds would let a busy machine decide
 expect.set_options(timeout=ANSWER_MS)
+
+
+def pytest_itemcollected(item):
+    """Run browser tests in the event loop that the shared browser belongs to."""
+    if pytest_asyncio.is_async_test(item) and "chromium" in item.fixturenames:
+        item.add_marker(pytest.mark.asyncio(loop_scope="session"), append=False)
 
 
 @pytest.fixture(scope="session")
@@ -34,26 +46,38 @@ def axe_script() -> str:
     return axe_source()
 
 
-@pytest.fixture
-async def chromium(browser_program: BrowserProgram, tmp_path: Path) -> AsyncIterator[Browser]:
-    """A browser of the test's own."""
-    async with running(browser_program, tmp_path) as browser:
+@pytest_asyncio.fixture(scope="package", loop_scope="session")
+async def chromium(browser_program: BrowserProgram, tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Browser]:
+    """One browser for all tests. Each test opens its own contexts."""
+    async with running(browser_program, tmp_path_factory.mktemp("chromium")) as browser:
         yield browser
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="package")
 def relay(
     browser_program: BrowserProgram,  # without one, nothing is started
     database_server: Server,
-    template_database: str,
     tmp_path_factory: pytest.TempPathFactory,
-    request: pytest.FixtureRequest,
 ) -> Iterator[Scene]:
-    """A Relay with two gateway workers, for all tests of a module."""
-    with fresh_database(database_server, template_database) as dsn:
-        for installation in ended(Installation(tmp_path_factory.mktemp("console"), dsn), request):
+    """One Relay with two gateway workers for all tests. A test that would disturb the scene uses `tenant`."""
+    name = "relay_test_browser"
+    dsn = asyncio.run(database_server.clone(TEMPLATE, name))
+    installation = Installation(tmp_path_factory.mktemp("console"), dsn, PATIENT)
+    try:
+        try:
             with scene(installation) as made:
                 yield made
+        finally:
+            installation.close()
+        asyncio.run(assert_right(dsn))
+    finally:
+        asyncio.run(database_server.drop(name))
+
+
+@pytest.fixture
+def tenant(relay: Scene) -> Scene:
+    """A new, empty tenant of the shared Relay."""
+    return relay.new_tenant()
 
 
 class Visitor:
@@ -76,6 +100,40 @@ class Visitor:
         await page.wait_for_url("**/console/?said=signed_in")
         return watch, page
 
+    async def opens(self, path: str, *options: Mapping[str, Any], key: str | None = None) -> tuple[Watch, Page]:
+        """Open a page in a new signed-in context. This is cheaper than `signed_in`, which renders two more pages."""
+        watch = await self.comes(*options)
+        token = await session_token(self.relay, self.relay.admin if key is None else key)
+        await watch.context.add_cookies([{"name": COOKIE, "value": token, "url": f"{watch.origin}/console/"}])
+        page = await watch.context.new_page()
+        await page.goto(path)
+        return watch, page
+
+
+def http_client(scene: Scene, token: str | None = None) -> httpx.AsyncClient:
+    """Return an HTTP client for the console, with a session cookie if a token is given."""
+    return httpx.AsyncClient(
+        base_url=scene.gateway.url,
+        cookies={} if token is None else {COOKIE: token},
+        verify=TRUSTING_NOBODY,
+        trust_env=False,
+        timeout=ANSWER_MS / 1000,
+    )
+
+
+async def session_token(scene: Scene, key: str) -> str:
+    """Sign in without a browser, and return the value of the session cookie."""
+    async with http_client(scene) as client:
+        (csrf,) = re.findall(r'name="csrf" value="(\w+)"', (await client.get("/console/sign-in")).text)
+        response = await client.post("/console/sign-in", data={"csrf": csrf, "key": key})
+    assert response.status_code == 303, response.text
+    return response.cookies[COOKIE]
+
+
+async def wait_until_live(page: Page) -> None:
+    """Wait until the page's event stream is connected."""
+    await expect(page.locator(".live-part")).to_have_attribute("data-state", "live")
+
 
 async def sign_in(page: Page, key: str) -> None:
     """Fill in the form and send it."""
@@ -84,8 +142,9 @@ async def sign_in(page: Page, key: str) -> None:
     await page.get_by_role("button", name="Sign in").click()
 
 
-@pytest.fixture
+@async_fixture
 async def visitor(relay: Scene, chromium: Browser) -> AsyncIterator[Visitor]:
     """Who looks. Fails the test at its end for anything that went wrong in any of its contexts."""
     async with AsyncExitStack() as stack:
         yield Visitor(relay, chromium, stack)
+    print(relay.installation.log_tails())  # noqa: T201 - pytest shows it if the test failed

@@ -7,6 +7,7 @@ asked of the API, not of the page.
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from itertools import count
@@ -14,7 +15,7 @@ from typing import Any
 from urllib.parse import quote
 
 import pytest
-from playwright.async_api import Page, expect
+from playwright.async_api import Locator, Page, expect
 from starlette.routing import Route
 
 from relay.console.app import ROOMS
@@ -39,28 +40,35 @@ class Hand:
         await self._judged()
 
     async def fills(self, **fields: str) -> None:
-        """Write into fields, by their labels; underscores stand for spaces."""
-        for label, text in fields.items():
-            await self.page.get_by_label(label.replace("_", " "), exact=True).last.fill(text)
+        """Fill in the page's last form by field name."""
+        for name, text in fields.items():
+            await self.page.locator("main form").last.locator(f'[name="{name}"]').fill(text)
 
-    async def ticks(self, box: str) -> None:
-        """Tick a box by the beginning of its words."""
-        await self.page.locator("main form").last.get_by_role("checkbox", name=box).check()
+    async def ticks(self, value: str) -> None:
+        """Tick a checkbox of the page's last form by its value."""
+        await self.page.locator("main form").last.locator(f'[type=checkbox][value="{value}"]').check()
 
-    async def follows(self, link: str) -> None:
-        """Follow a link by its words."""
-        await self.page.get_by_role("link", name=link, exact=True).click()
+    async def follows(self, href: str) -> None:
+        """Follow a link by its target."""
+        await self.page.locator(f'main a[href="{href}"]').click()
         await self._judged()
 
-    async def unfolds(self, words: str) -> None:
-        """Open what is behind a word."""
-        await self.page.locator("summary", has_text=words).click()
-        await self._judged()
+    def form_in_row(self, name: str, action: str) -> Locator:
+        """Find the form for an action in the table row of a key, source or tenant."""
+        row = self.page.get_by_role("row").filter(has_text=re.compile(rf"\b{re.escape(name)}(?!\d)"))
+        return row.locator(f'form[action$="/{action}"]')
 
-    async def presses(self, button: str) -> None:
-        """Press a button by its words, and see the page that comes of it."""
+    async def unfolds(self, name: str, action: str) -> Locator:
+        """Reveal the form for an action in a table row, and return it."""
+        form = self.form_in_row(name, action)
+        await form.locator("xpath=preceding-sibling::summary").click()
+        await self._judged()
+        return form
+
+    async def submits(self, form: Locator | None = None) -> None:
+        """Press the button of a form, by default the page's last, and wait for the next page."""
         async with self.page.expect_navigation():
-            await self.page.get_by_role("button", name=button, exact=True).click()
+            await (form or self.page.locator("main form").last).get_by_role("button").click()
         await self._judged()
 
     async def reads(self, text: str) -> None:
@@ -86,31 +94,30 @@ def listed(relay: Scene, path: str) -> dict[str, Any]:
 async def makes_a_key(hand: Hand) -> None:
     name = new_name("key")
     await hand.opens("/console/settings/keys")
-    await hand.fills(Name=name)
+    await hand.fills(name=name)
     await hand.ticks("read")
-    await hand.presses("Make the key")
-    secret = await hand.page.get_by_label("Secret").input_value()
+    await hand.submits()
+    secret = await hand.page.locator("#secret").input_value()
     assert secret.startswith("rk_") or len(secret) > 20
     assert listed(hand.relay, "/v1/keys?limit=100")[name]["scopes"] == ["read"]
-    await hand.follows("I have saved the secret: to the list")
+    await hand.follows("/console/settings/keys")
 
 
 async def revokes_a_key(hand: Hand) -> None:
     name = new_name("leaves")
     hand.relay.call("POST", "/v1/keys", {"name": name, "scopes": ["read"]})
     await hand.opens("/console/settings/keys")
-    await hand.unfolds(f"Revoke {name}")
-    await hand.presses(f"Revoke {name}")
+    await hand.submits(await hand.unfolds(name, "revoke"))
     assert name not in listed(hand.relay, "/v1/keys?limit=100")
 
 
 async def makes_a_source(hand: Hand) -> None:
     name = new_name("source")
     await hand.opens("/console/settings/sources")
-    await hand.fills(Name=name)
+    await hand.fills(name=name)
     await hand.ticks("bearer")
-    await hand.presses("Make the source")
-    assert await hand.page.get_by_label("Secret").input_value()
+    await hand.submits()
+    assert await hand.page.locator("#secret").input_value()
     assert listed(hand.relay, "/v1/sources?limit=100")[name]["auth"] == ["bearer"]
 
 
@@ -124,36 +131,33 @@ def a_source(relay: Scene) -> str:
 async def changes_a_source(hand: Hand) -> None:
     name = a_source(hand.relay)
     await hand.opens("/console/settings/sources")
-    await hand.unfolds(f"Change {name}")
-    form = hand.page.locator("form", has=hand.page.get_by_role("button", name=f"Change {name}"))
-    await form.get_by_role("checkbox", name="bearer").uncheck()
-    await form.get_by_role("checkbox", name="hmac").check()
-    await hand.presses(f"Change {name}")
+    form = await hand.unfolds(name, "change")
+    await form.locator("[value=bearer]").uncheck()
+    await form.locator("[value=hmac]").check()
+    await hand.submits(form)
     assert listed(hand.relay, "/v1/sources?limit=100")[name]["auth"] == ["hmac"]
 
 
 async def rotates_a_source(hand: Hand) -> None:
     name = a_source(hand.relay)
     await hand.opens("/console/settings/sources")
-    await hand.unfolds(f"Rotate {name}")
-    await hand.presses(f"Rotate {name}")
-    assert await hand.page.get_by_label("Secret").input_value()
+    await hand.submits(await hand.unfolds(name, "rotate"))
+    assert await hand.page.locator("#secret").input_value()
     assert listed(hand.relay, "/v1/sources?limit=100")[name]["previous_secret_expires_at"]
 
 
 async def removes_a_source(hand: Hand) -> None:
     name = a_source(hand.relay)
     await hand.opens("/console/settings/sources")
-    await hand.unfolds(f"Remove {name}")
-    await hand.presses(f"Remove {name}")
+    await hand.submits(await hand.unfolds(name, "remove"))
     assert name not in listed(hand.relay, "/v1/sources?limit=100")
 
 
 async def puts_a_schema(hand: Hand) -> None:
     name = new_name("schema.of")
     await hand.opens("/console/settings/schemas")
-    await hand.fills(Event_type=name, Version="v1", **{"JSON Schema (2020-12)": json.dumps({"type": "object"})})
-    await hand.presses("Put it into the catalogue")
+    await hand.fills(type=name, version="v1", schema=json.dumps({"type": "object"}))
+    await hand.submits()
     assert hand.relay.call("GET", f"/v1/schemas/{name}/v1") == {"type": "object"}
 
 
@@ -165,29 +169,27 @@ async def a_tenant(hand: Hand) -> str:
     """The id of a new tenant, on the page of all."""
     name = new_name("acct_made")
     await hand.opens("/console/settings/tenants")
-    await hand.fills(Id=name, Name="Made by hand")
-    await hand.presses("Make the tenant")
+    await hand.fills(id=name, name="Made by hand")
+    await hand.submits()
     await hand.reads(name)
     return name
 
 
 async def looks_at_a_tenant(hand: Hand) -> None:
     name = await a_tenant(hand)
-    await hand.presses(f"Look at {name}")
+    await hand.submits(hand.form_in_row(name, "look"))
     await expect(hand.page.locator(".who")).to_contain_text(name)
 
 
 async def changes_a_tenant(hand: Hand) -> None:
     name = await a_tenant(hand)
-    await hand.unfolds(f"Refuse types without a schema of {name}")
-    await hand.presses(f"Refuse types without a schema of {name} now")
-    await expect(hand.page.get_by_role("row").filter(has_text=name)).to_contain_text("refused")
+    await hand.submits(await hand.unfolds(name, "change"))
+    await expect(hand.form_in_row(name, "change").locator("[name=strict]")).to_have_value("no")
 
 
 async def removes_a_tenant(hand: Hand) -> None:
     name = await a_tenant(hand)
-    await hand.unfolds(f"Remove {name}")
-    await hand.presses(f"Remove {name}")
+    await hand.submits(await hand.unfolds(name, "remove"))
     await expect(hand.page.locator("tbody")).not_to_contain_text(name)
 
 
@@ -233,11 +235,11 @@ async def gives_up_what_fits(hand: Hand) -> None:
     kind = new_name("invoice.lost")
     lost = hand.relay.send(kind)
     await hand.opens(f"/console/dead-letters?type={kind}")
-    await hand.page.get_by_role("link", name="Discard what fits").click()
-    await hand.reads("1 dead letter is given up")
+    await hand.page.locator('.actions a[href*="/discard"]').click()
+    await expect(hand.page.locator("[data-counted]")).to_have_attribute("data-counted", "1")
     await hand.page.locator("main input[name=sure]").check()
     await hand.page.locator("main form button").click()
-    await hand.reads("Done.")
+    await expect(hand.page.locator("#course")).to_have_attribute("data-progress", "done")
     assert hand.relay.call("GET", f"/v1/receipts/{lost}")["outcome"] == "closed_incomplete"
 
 
@@ -256,33 +258,33 @@ def shown(relay: Scene, path: str) -> Any:
 async def creates_an_endpoint(hand: Hand) -> None:
     name = new_name("made")
     await hand.opens("/console/endpoints/new")
-    await hand.fills(Name=name, Url=hand.relay.nowhere, Event_types="order.refunded")
-    await hand.presses("Create the endpoint")
-    assert (await hand.page.get_by_label("Secret").input_value()).startswith("whsec_")
+    await hand.fills(name=name, url=hand.relay.nowhere, event_types="order.refunded")
+    await hand.submits()
+    assert (await hand.page.locator("#secret").input_value()).startswith("whsec_")
     assert listed(hand.relay, "/v1/endpoints?limit=100")[name]["event_types"] == ["order.refunded"]
 
 
 async def edits_an_endpoint(hand: Hand) -> None:
     path, _ = an_endpoint(hand.relay)
     await hand.opens(f"{path}/edit")
-    await hand.page.get_by_label("Burst").fill("7")
-    await hand.presses("Save the changes")
+    await hand.fills(burst="7")
+    await hand.submits()
     assert shown(hand.relay, path)["burst"] == 7
 
 
 async def pauses_an_endpoint(hand: Hand) -> None:
-    path, name = an_endpoint(hand.relay)
+    path, _ = an_endpoint(hand.relay)
     await hand.opens(path)
-    await hand.follows("Pause")
-    await hand.presses(f"Pause {name}")
+    await hand.follows(f"{path}/pause")
+    await hand.submits()
     assert shown(hand.relay, path)["state"] == "paused"
 
 
 async def resumes_an_endpoint(hand: Hand) -> None:
-    path, name = an_endpoint(hand.relay)
+    path, _ = an_endpoint(hand.relay)
     hand.relay.call("POST", f"/v1/endpoints/{path.rpartition('/')[2]}/pause")
     await hand.opens(f"{path}/resume")
-    await hand.presses(f"Resume {name}")
+    await hand.submits()
     assert shown(hand.relay, path)["state"] == "active"
 
 
@@ -290,20 +292,20 @@ async def rotates_a_secret(hand: Hand) -> None:
     path, _ = an_endpoint(hand.relay)
     await hand.opens(f"{path}/rotate")
     await hand.page.locator("main form button").click()
-    assert (await hand.page.get_by_label("Secret").input_value()).startswith("whsec_")
+    assert (await hand.page.locator("#secret").input_value()).startswith("whsec_")
     assert shown(hand.relay, path)["previous_secret_expires_at"]
 
 
 async def pings_an_endpoint(hand: Hand) -> None:
     await hand.opens(f"/console/endpoints/{hand.relay.endpoints['ledger-writer']}/test")
     await hand.page.locator("main form button").click()
-    await hand.reads("What came of the test")
+    await expect(hand.page.locator("#tested")).to_be_visible()
 
 
 async def removes_an_endpoint(hand: Hand) -> None:
     path, name = an_endpoint(hand.relay)
     await hand.opens(f"{path}/remove")
-    await hand.presses(f"Remove {name}")
+    await hand.submits()
     assert name not in listed(hand.relay, "/v1/endpoints?limit=100")
 
 
@@ -346,24 +348,20 @@ ELSEWHERE = {
 OPERATORS = f"{SETTINGS}/tenants"
 
 
-@pytest.fixture(scope="module")
-def operator(relay: Scene) -> str:
-    """The secret of an operator's key."""
-    made = relay.installation.run("keys", "create", "operates", "--local", "--scope", "operator", "--json")
-    assert made.returncode == 0, made.stderr
-    return str(json.loads(made.stdout)["secret"])
-
-
+@pytest.mark.slow
 @pytest.mark.parametrize("route", ACTIONS)
-async def test_an_action_does_what_it_says(visitor: Visitor, operator: str, axe_script: str, route: str) -> None:
+async def test_an_action_does_what_it_says(visitor: Visitor, axe_script: str, route: str) -> None:
     """And each page on its way is judged by axe-core."""
-    _, page = await visitor.signed_in(key=operator if route.startswith(OPERATORS) else None)
+    _, page = await visitor.signed_in(key=visitor.relay.operator if route.startswith(OPERATORS) else None)
     await ACTIONS[route](Hand(page, visitor.relay, axe_script))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("route", ACTIONS)
-async def test_an_action_needs_no_script(visitor: Visitor, operator: str, route: str) -> None:
-    _, page = await visitor.signed_in(WITHOUT_SCRIPT, key=operator if route.startswith(OPERATORS) else None)
+async def test_an_action_needs_no_script(visitor: Visitor, route: str) -> None:
+    _, page = await visitor.signed_in(
+        WITHOUT_SCRIPT, key=visitor.relay.operator if route.startswith(OPERATORS) else None
+    )
     await ACTIONS[route](Hand(page, visitor.relay, None))
 
 

@@ -2,20 +2,16 @@
 
 from __future__ import annotations
 
-import httpx
 import pytest
 from playwright.async_api import ViewportSize
 
 from relay.console.headers import POLICY
 from relay.console.rendering import NAVIGATION
-from relay.console.sessions import COOKIE
-from tests.console.browser.conftest import Visitor
+from tests.console.browser.conftest import Visitor, http_client, session_token
 from tests.console.browser.pages import patterns, urls
 from tests.support.browser import axe, fits
-from tests.support.installation import TRUSTING_NOBODY
 from tests.support.scene import Scene
 
-ANSWER_SECONDS = 30.0
 LAPTOP: ViewportSize = {"width": 1280, "height": 720}
 PHONE: ViewportSize = {"width": 360, "height": 740}
 
@@ -24,10 +20,7 @@ async def pages(pattern: str, scene: Scene, cookie: str) -> list[str]:
     """The urls of a route at which there is a whole page, not a part of one, a stream or a file. Each has to answer,
     and to forbid what no page needs."""
     found = []
-    async with httpx.AsyncClient(
-        base_url=scene.gateway.url, verify=TRUSTING_NOBODY, trust_env=False, timeout=ANSWER_SECONDS
-    ) as client:
-        client.cookies.set(COOKIE, cookie)
+    async with http_client(scene, cookie) as client:
         for url in urls(pattern, scene):
             async with client.stream("GET", url) as answer:
                 assert answer.status_code == 200, f"{url}: {answer.status_code}; tests/console/browser/pages.py"
@@ -39,6 +32,21 @@ async def pages(pattern: str, scene: Scene, cookie: str) -> list[str]:
     return found
 
 
+async def test_every_page_renders_with_its_security_headers(relay: Scene) -> None:
+    token = await session_token(relay, relay.admin)
+    found = [url for each in patterns() if each != "/console/sign-in" for url in await pages(each, relay, token)]
+    assert {path for path, _ in NAVIGATION} <= set(found)
+
+
+async def test_the_main_pages_are_accessible_in_the_light_scheme(visitor: Visitor, axe_script: str) -> None:
+    _, page = await visitor.opens(f"/console/receipts/{visitor.relay.receipts['dead']}", {"color_scheme": "light"})
+    await axe(page, axe_script)
+    for path in ("/console/", "/console/endpoints/new"):
+        await page.goto(path)
+        await axe(page, axe_script)
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("pattern", [each for each in patterns() if each != "/console/sign-in"])
 async def test_a_page_is_for_everybody(visitor: Visitor, axe_script: str, pattern: str) -> None:
     """axe-core finds nothing in light, dark, forced colours or on a phone, where nothing scrolls sideways."""
@@ -60,6 +68,7 @@ async def test_a_page_is_for_everybody(visitor: Visitor, axe_script: str, patter
         await axe(page, axe_script)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("screen", [LAPTOP, PHONE], ids=["laptop", "phone"])
 async def test_no_column_of_a_list_is_out_of_sight(visitor: Visitor, screen: ViewportSize) -> None:
     _, page = await visitor.signed_in({"viewport": screen})
@@ -69,6 +78,7 @@ async def test_no_column_of_a_list_is_out_of_sight(visitor: Visitor, screen: Vie
         assert not any(await boxes.evaluate_all("all => all.map(each => each.scrollWidth - each.clientWidth)")), path
 
 
+@pytest.mark.slow
 async def test_signing_in_is_for_everybody(visitor: Visitor, axe_script: str) -> None:
     watch = await visitor.comes()
     page = await watch.context.new_page()

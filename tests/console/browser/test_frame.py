@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+import re
+
 import httpx
+import pytest
 from playwright.async_api import Page, expect
 
+from relay.console.notices import NOTICES
 from relay.console.rendering import NAVIGATION
 from relay.console.sessions import COOKIE
-from tests.console.browser.conftest import Visitor, sign_in
+from tests.console.browser.conftest import Visitor, http_client, sign_in
 from tests.support.browser import WITHOUT_SCRIPT, Watch
-from tests.support.installation import TRUSTING_NOBODY
 from tests.support.scene import Scene
 
 SIGN_IN = "**/console/sign-in?*"
+TARGET_OF_FOCUS = "document.activeElement.getAttribute('href') ?? document.activeElement.form.getAttribute('action')"
+STATIC_PAGE = "/console/settings/schemas"
 
 
 async def token_of(page: Page) -> str:
@@ -28,27 +33,25 @@ async def cookie_of(watch: Watch) -> str:
 
 async def sign_out(scene: Scene, cookie: str, **fields: str) -> httpx.Response:
     """Send that form with that cookie, from nowhere."""
-    async with httpx.AsyncClient(base_url=scene.gateway.url, verify=TRUSTING_NOBODY, trust_env=False) as client:
-        client.cookies.set(COOKIE, cookie)
+    async with http_client(scene, cookie) as client:
         return await client.post("/console/sign-out", data={"with": "a form", **fields})
 
 
 async def is_over(watch: Watch) -> bool:
-    """Whether the session of a context has ended, as the next page shows."""
-    page = await watch.context.new_page()
-    await page.goto("/console/")
-    return page.url.partition("?")[0].endswith("/console/sign-in")
+    """Whether the session of a context has ended, as the next request with its cookie shows."""
+    response = await watch.context.request.get("/console/settings/schemas", max_redirects=0)
+    return response.headers.get("location", "").startswith("/console/sign-in")
 
 
 async def test_a_key_that_may_change_things_signs_in(visitor: Visitor) -> None:
     _, page = await visitor.signed_in()
-    await expect(page.get_by_role("heading", level=1)).to_have_text("Overview")
-    await expect(page.get_by_role("status")).to_have_text("You are signed in.")
+    await expect(page.locator("#now")).to_be_visible()
+    await expect(page.get_by_role("status")).to_have_text(NOTICES["signed_in"])
 
 
 async def test_a_key_that_may_look_signs_in(visitor: Visitor) -> None:
     _, page = await visitor.signed_in(key=visitor.relay.read)
-    await expect(page.get_by_role("heading", level=1)).to_have_text("Overview")
+    await expect(page.locator("#now")).to_be_visible()
 
 
 async def test_who_comes_by_a_link_is_led_there_after_signing_in(visitor: Visitor) -> None:
@@ -64,20 +67,20 @@ async def test_a_wrong_key_is_told_so_and_is_not_shown_again(visitor: Visitor) -
     watch = await visitor.comes()
     page = await watch.context.new_page()
     with watch.expecting("401"):
-        await sign_in(page, "rk_nobody's")
+        await sign_in(page, "rk_wrong-key")
         await expect(page.get_by_role("alert")).to_be_visible()
-    assert "nobody" not in await page.content()
+    assert "wrong-key" not in await page.content()
     assert await is_over(watch)
 
 
 async def test_signing_in_and_out_needs_no_script(visitor: Visitor) -> None:
     _, page = await visitor.signed_in(WITHOUT_SCRIPT)
     await page.get_by_role("button", name="Sign out").click()
-    await expect(page.get_by_role("status")).to_have_text("You are signed out.")
+    await expect(page.get_by_role("status")).to_have_text(NOTICES["signed_out"])
 
 
 async def test_signing_out_ends_the_session_for_a_copied_cookie_too(visitor: Visitor) -> None:
-    watch, page = await visitor.signed_in()
+    watch, page = await visitor.opens(STATIC_PAGE)
     copied = await visitor.comes()
     await copied.context.add_cookies(await watch.context.cookies())  # type: ignore[arg-type] # read here, written there
     assert not await is_over(copied)
@@ -89,18 +92,16 @@ async def test_signing_out_ends_the_session_for_a_copied_cookie_too(visitor: Vis
 async def test_a_session_of_a_revoked_key_ends_with_the_next_click(visitor: Visitor) -> None:
     relay = visitor.relay
     key = relay.call("POST", "/v1/keys", {"name": "leaves-soon", "scopes": ["read"]})
-    _, page = await visitor.signed_in(key=key["secret"])
-    await page.goto("/console/events")
+    _, page = await visitor.opens("/console/events", key=key["secret"])
     relay.call("DELETE", f"/v1/keys/{key['id']}")
-    await page.get_by_role("link", name="Overview").click()
+    await page.locator('nav a[href="/console/"]').click()
     await page.wait_for_url(SIGN_IN)
 
 
 async def test_a_live_page_whose_session_is_over_leads_to_signing_in_by_itself(visitor: Visitor) -> None:
     relay = visitor.relay
     key = relay.call("POST", "/v1/keys", {"name": "leaves-unseen", "scopes": ["read"]})
-    _, page = await visitor.signed_in(key=key["secret"])
-    await page.goto("/console/tail")
+    _, page = await visitor.opens("/console/tail", key=key["secret"])
     relay.call("DELETE", f"/v1/keys/{key['id']}")
     await page.wait_for_url(SIGN_IN)
 
@@ -115,33 +116,35 @@ async def test_no_script_can_read_the_cookie(visitor: Visitor) -> None:
 
 
 async def test_a_form_without_a_token_changes_nothing(visitor: Visitor) -> None:
-    watch, _ = await visitor.signed_in()
+    watch, _ = await visitor.opens(STATIC_PAGE)
     assert (await sign_out(visitor.relay, await cookie_of(watch))).status_code == 403
     assert not await is_over(watch)
 
 
 async def test_a_form_with_the_token_of_another_session_changes_nothing(visitor: Visitor) -> None:
-    watch, _ = await visitor.signed_in()
-    _, other = await visitor.signed_in()
+    watch, _ = await visitor.opens(STATIC_PAGE)
+    _, other = await visitor.opens(STATIC_PAGE)
     assert (await sign_out(visitor.relay, await cookie_of(watch), csrf=await token_of(other))).status_code == 403
     assert not await is_over(watch)
 
 
 async def test_a_form_with_its_own_token_does_what_it_says(visitor: Visitor) -> None:
-    watch, page = await visitor.signed_in()
+    watch, page = await visitor.opens(STATIC_PAGE)
     assert (await sign_out(visitor.relay, await cookie_of(watch), csrf=await token_of(page))).status_code == 303
     assert await is_over(watch)
 
 
+@pytest.mark.slow
 async def test_the_keyboard_goes_through_the_frame_from_the_link_that_skips_it(visitor: Visitor) -> None:
     _, page = await visitor.signed_in()
     reached = []
     for _ in range(len(NAVIGATION) + 3):
         await page.keyboard.press("Tab")
-        reached.append(await page.evaluate("document.activeElement.innerText"))
-    assert reached == ["Skip to the content", "Relay", *(name for _, name in NAVIGATION), "Sign out"]
+        reached.append(await page.evaluate(TARGET_OF_FOCUS))
+    assert reached == ["#content", "/console/", *(href for href, _ in NAVIGATION), "/console/sign-out"]
 
 
+@pytest.mark.slow
 async def test_what_has_the_keyboard_is_seen_to_have_it(visitor: Visitor) -> None:
     _, page = await visitor.signed_in()
     for _ in range(len(NAVIGATION) + 3):
@@ -151,6 +154,7 @@ async def test_what_has_the_keyboard_is_seen_to_have_it(visitor: Visitor) -> Non
         assert await focused.evaluate("each => getComputedStyle(each).outlineStyle") == "solid"
 
 
+@pytest.mark.slow
 async def test_the_link_that_skips_leads_the_keyboard_to_the_content(visitor: Visitor) -> None:
     _, page = await visitor.signed_in()
     await page.keyboard.press("Tab")
@@ -158,17 +162,18 @@ async def test_the_link_that_skips_leads_the_keyboard_to_the_content(visitor: Vi
     assert await page.evaluate("document.activeElement.id") == "content"
 
 
+@pytest.mark.slow
 async def test_a_page_that_is_not_there_leads_to_the_overview(visitor: Visitor) -> None:
     watch, page = await visitor.signed_in()
     with watch.expecting("404"):
         await page.goto("/console/nowhere")
-    await page.get_by_role("link", name="To the overview").click()
-    await expect(page.get_by_role("heading", level=1)).to_have_text("Overview")
+    await page.locator('main a[href="/console/"]').click()
+    await expect(page.locator("#now")).to_be_visible()
 
 
+@pytest.mark.slow
 async def test_a_second_click_does_not_cost_the_secret_that_the_first_one_made(visitor: Visitor) -> None:
-    _, page = await visitor.signed_in()
-    await page.goto(f"/console/endpoints/{visitor.relay.endpoints['search-index']}/rotate")
+    _, page = await visitor.opens(f"/console/endpoints/{visitor.relay.endpoints['search-index']}/rotate")
     held_back = await page.locator("main form button").evaluate("""(button) => {
       const heldBack = [];
       window.addEventListener("submit", (event) => heldBack.push(event.defaultPrevented));
@@ -177,4 +182,4 @@ async def test_a_second_click_does_not_cost_the_secret_that_the_first_one_made(v
       return heldBack;
     }""")
     assert held_back == [False, True]
-    await expect(page.get_by_role("heading", level=1)).to_have_text("The new secret of search-index")
+    await expect(page.locator("#secret")).to_have_value(re.compile("^whsec_"))

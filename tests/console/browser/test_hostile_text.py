@@ -1,6 +1,6 @@
-"""Claims about what senders, receivers and colleagues write: on every page it is text, whatever it looks like. C172.
+"""Claims about what senders, receivers and colleagues write: on every page it is text, whatever it looks like.
 
-Owns a Relay in which everything that anybody else can write is hostile, and a receiver that answers so. Pages are those
+Owns a tenant whose every text from others is hostile, and a receiver that answers likewise. Pages are those
 of the application's routes. That the text is there to be read is claimed as well, or nothing would be claimed at all.
 """
 
@@ -10,28 +10,26 @@ import asyncio
 import json
 import re
 from collections.abc import Iterator
+from html import unescape
 from typing import Any
 from urllib.parse import quote
+from uuid import uuid4
 
 import httpx
 import pytest
 from playwright.async_api import Page
 
-from relay.console.sessions import COOKIE
-from tests.console.browser.conftest import Visitor
+from tests.console.browser.conftest import Visitor, http_client, session_token
 from tests.console.browser.pages import patterns, urls
-from tests.support.browser import PHONE, BrowserProgram, fits
-from tests.support.database import Server
-from tests.support.installation import TRUSTING_NOBODY, Installation, free_port
-from tests.support.scene import THRICE, Scene, started
+from tests.support.browser import PHONE, fits
+from tests.support.scene import THRICE, Scene
 from tests.support.scripted_server import Peer, ScriptedServer
-from tests.system.conftest import ended, fresh_database
 
-_KNOWN = re.compile(r"; known are ([a-z_, ]+)<")
+_ALERT = re.compile(r'role="alert">(.*?)</p>')
+_TRAILING_LIST = re.compile(r"([a-z_]+(?:, [a-z_]+)*)\.?$")
 MARK = "hostile-mark"
 BIDI = "\N{RIGHT-TO-LEFT OVERRIDE}exe.gpj\N{POP DIRECTIONAL FORMATTING}\N{RIGHT-TO-LEFT ISOLATE}\N{LEFT-TO-RIGHT MARK}"
 LONG = "W" * 3000
-ANSWER_SECONDS = 30.0
 
 
 def hostile(kind: str, most: int | None = None) -> str:
@@ -71,7 +69,7 @@ async def write_everything(scene: Scene, receiver: ScriptedServer) -> None:
     scene.call("POST", f"/v1/endpoints/{scene.endpoints[f'<{MARK}>paused']}/pause")
     scene.looked_at = list(scene.endpoints)
     scene.call("POST", "/v1/keys", {"name": hostile("key-name", 100), "scopes": ["read"]})
-    scene.call("POST", "/v1/sources", {"name": "javascript/alert.1", "auth": ["bearer", "hmac"]})
+    scene.call("POST", "/v1/sources", {"name": f"javascript/alert.{uuid4().hex}", "auth": ["bearer", "hmac"]})
     schema = {"title": hostile("schema"), "$comment": hostile("schema"), "properties": {hostile("schema"): {}}}
     scene.schema("hostile.schema/v1", schema)
 
@@ -91,19 +89,12 @@ async def write_everything(scene: Scene, receiver: ScriptedServer) -> None:
 
 
 @pytest.fixture(scope="module")
-def relay(
-    browser_program: BrowserProgram,
-    database_server: Server,
-    template_database: str,
-    tmp_path_factory: pytest.TempPathFactory,
-    request: pytest.FixtureRequest,
-) -> Iterator[Scene]:
-    """A Relay to which nobody means well."""
-    with fresh_database(database_server, template_database) as dsn, ScriptedServer(answer) as receiver:
-        for installation in ended(Installation(tmp_path_factory.mktemp("hostile"), dsn), request):
-            scene = started(installation, free_port())
-            asyncio.run(write_everything(scene, receiver))
-            yield scene
+def scene(relay: Scene) -> Iterator[Scene]:
+    """A tenant in which every text that others can write is hostile."""
+    with ScriptedServer(answer) as receiver:
+        tenant = relay.new_tenant()
+        asyncio.run(write_everything(tenant, receiver))
+        yield tenant
 
 
 _ACTIVE = """(mark) => {
@@ -139,10 +130,7 @@ async def whole_pages(scene: Scene, cookie: str, asked_for: str = "") -> dict[st
     """The url of each whole page, with its status; with that text in every parameter that it knows, or in one that it
     does not."""
     found = {}
-    async with httpx.AsyncClient(
-        base_url=scene.gateway.url, verify=TRUSTING_NOBODY, trust_env=False, timeout=ANSWER_SECONDS
-    ) as client:
-        client.cookies.set(COOKIE, cookie)
+    async with http_client(scene, cookie) as client:
         for url in (url for pattern in patterns() for url in urls(pattern, scene)):
             for asked in [url] if not asked_for else await _with(client, url, quote(asked_for)):
                 async with client.stream("GET", asked) as answered:
@@ -153,54 +141,74 @@ async def whole_pages(scene: Scene, cookie: str, asked_for: str = "") -> dict[st
     return found
 
 
+async def _listed_parameters(client: httpx.AsyncClient, url: str) -> list[str]:
+    """Return the list of names at the end of the error about an unknown parameter."""
+    alert = _ALERT.search((await client.get(url)).text)
+    names = alert and _TRAILING_LIST.search(unescape(alert[1]))
+    return names[1].split(", ") if names else []
+
+
 async def _with(client: httpx.AsyncClient, url: str, text: str) -> list[str]:
     """The url with that text as the name and value of a parameter, and in those that it names as known."""
     joint = "&" if "?" in url else "?"
     unknown = f"{url}{joint}{text}={text}"
-    named = _KNOWN.search((await client.get(unknown)).text)
-    known = [] if named is None else [name for name in named[1].split(", ") if f"{name}=" not in url]
+    known = await _listed_parameters(client, f"{url}{joint}typo=1")
+    if known == await _listed_parameters(client, "/console/?typo=1"):  # The overview has no parameters.
+        known = []
+    known = [name for name in known if f"{name}=" not in url]
     return [unknown, f"{url}{joint}{'&'.join(f'{name}={text}' for name in ('said', *known))}"]
 
 
-async def test_what_others_write_is_text_on_every_page(visitor: Visitor) -> None:
-    watch, page = await visitor.signed_in()
+async def test_hostile_text_is_inert_on_the_pages_that_show_it(visitor: Visitor, scene: Scene) -> None:
+    _, page = await visitor.opens(f"/console/receipts/{scene.receipts['json']}", key=scene.admin)
+    read = await assert_inert(page)
+    endpoint = scene.endpoints[hostile("consumer", 100)]
+    for path in (f"endpoints/{endpoint}", "dead-letters", "settings/keys", f"settings/schemas/{scene.schemas[0]}"):
+        await page.goto(f"/console/{path}")
+        read += await assert_inert(page)
+    assert [kind for kind in SHOWN if f"<{MARK}>{kind}" not in read] == []
+
+
+@pytest.mark.slow
+async def test_what_others_write_is_text_on_every_page(visitor: Visitor, scene: Scene) -> None:
+    watch, page = await visitor.signed_in(key=scene.admin)
     (cookie,) = await watch.context.cookies()
     read = ""
-    for url in await whole_pages(visitor.relay, cookie["value"]):
+    for url in await whole_pages(scene, cookie["value"]):
         await page.goto(url)
         read += await assert_inert(page)
     assert [kind for kind in SHOWN if f"<{MARK}>{kind}" not in read] == []
 
 
-async def test_what_others_write_makes_no_page_wider_than_a_phone(visitor: Visitor) -> None:
-    watch, page = await visitor.signed_in(PHONE)
+@pytest.mark.slow
+async def test_what_others_write_makes_no_page_wider_than_a_phone(visitor: Visitor, scene: Scene) -> None:
+    watch, page = await visitor.signed_in(PHONE, key=scene.admin)
     (cookie,) = await watch.context.cookies()
-    for url in await whole_pages(visitor.relay, cookie["value"]):
+    for url in await whole_pages(scene, cookie["value"]):
         await page.goto(url)
         await fits(page)
 
 
-@pytest.mark.parametrize("text", [hostile("query"), "javascript:alert(1)//", "\0", "\N{RIGHT-TO-LEFT OVERRIDE}", LONG])
-async def test_what_stands_in_a_url_is_text_on_every_page(visitor: Visitor, text: str) -> None:
-    watch, page = await visitor.signed_in()
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "text",
+    [hostile("query"), "javascript:alert(1)//", "\0", "\N{RIGHT-TO-LEFT OVERRIDE}", LONG],
+    ids=["markup", "javascript", "nul", "bidi", "long"],
+)
+async def test_what_stands_in_a_url_is_text_on_every_page(visitor: Visitor, scene: Scene, text: str) -> None:
+    watch, page = await visitor.signed_in(key=scene.admin)
     (cookie,) = await watch.context.cookies()
-    for url, status in (await whole_pages(visitor.relay, cookie["value"], text)).items():
+    for url, status in (await whole_pages(scene, cookie["value"], text)).items():
         assert status in {200, 400, 404}, url
         with watch.expecting(*([f"status of {status}"] if status != 200 else [])):
             await page.goto(url)
             await assert_inert(page)
 
 
-async def test_no_download_is_a_page(visitor: Visitor) -> None:
-    """Whatever is no page, part of one or stream is a file: plain text that is not sniffed, to be kept. C172."""
-    relay = visitor.relay
-    watch, _ = await visitor.signed_in()
-    (cookie,) = await watch.context.cookies()
-    async with httpx.AsyncClient(
-        base_url=relay.gateway.url, verify=TRUSTING_NOBODY, trust_env=False, timeout=ANSWER_SECONDS
-    ) as client:
-        client.cookies.set(COOKIE, cookie["value"])
-        for url in (url for pattern in patterns() for url in urls(pattern, relay)):
+async def test_no_download_is_a_page(scene: Scene) -> None:
+    """Whatever is no page, part of one or stream is a file: plain text that is not sniffed, to be kept."""
+    async with http_client(scene, await session_token(scene, scene.admin)) as client:
+        for url in (url for pattern in patterns() for url in urls(pattern, scene)):
             async with client.stream("GET", url) as answered:
                 kind = answered.headers.get("content-type", "")
                 assert answered.headers["x-content-type-options"] == "nosniff"

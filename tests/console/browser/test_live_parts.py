@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from itertools import cycle, islice
 
+import pytest
 from playwright.async_api import Page, expect
 
-from tests.console.browser.conftest import Visitor
+from relay.console.events import OUTCOMES
+from tests.console.browser.conftest import Visitor, wait_until_live
+from tests.support.scene import Scene
 
 TABS = 10
 """More than the six connections that a browser opens to one host."""
@@ -25,9 +28,10 @@ async def put(page: Page, *, in_sight: bool) -> None:
 async def live(page: Page, path: str) -> None:
     """Open a page, and return once it is live."""
     await page.goto(path)
-    await expect(page.locator("[data-live]")).to_have_text("live")
+    await wait_until_live(page)
 
 
+@pytest.mark.slow
 async def test_ten_tabs_with_live_pages_all_load_in_one_browser(visitor: Visitor) -> None:
     watch, page = await visitor.signed_in()
     paths = ["/console/", "/console/tail", f"/console/receipts/{visitor.relay.receipts['retried']}"]
@@ -37,6 +41,7 @@ async def test_ten_tabs_with_live_pages_all_load_in_one_browser(visitor: Visitor
         await live(page, path)
 
 
+@pytest.mark.slow
 async def test_a_tail_that_comes_back_into_sight_shows_what_came_meanwhile_once(visitor: Visitor) -> None:
     _, page = await visitor.signed_in()
     await live(page, "/console/tail")
@@ -50,24 +55,26 @@ async def test_a_tail_that_comes_back_into_sight_shows_what_came_meanwhile_once(
     await expect(page.get_by_role("link", name=before)).to_have_count(1)
 
 
+@pytest.mark.slow
 async def test_a_receipt_that_closed_out_of_sight_is_shown_closed_and_not_as_out_of_date(visitor: Visitor) -> None:
-    receipt = visitor.relay.receipts["unacked"]
+    receipt = visitor.relay.send("payout.made")
+    await visitor.relay.until(receipt, lambda each: each["payouts"]["waiting_for"] == "ack", "an awaited ack")
     _, page = await visitor.signed_in()
     await live(page, f"/console/receipts/{receipt}")
     await put(page, in_sight=False)
     visitor.relay.call("POST", f"/v1/receipts/{receipt}/acks", {"consumer": "payouts"})
     async with page.expect_request_finished(lambda request: request.resource_type == "xhr"):
         await put(page, in_sight=True)
-    await expect(page.locator("p.why")).to_contain_text("It has arrived")
+    await expect(page.locator("#story .state").first).to_have_text(OUTCOMES["delivered"].words)
     await expect(page.locator("#story")).to_have_css("opacity", "1")
 
 
-async def test_the_keyboard_stays_where_it_is_while_the_overview_changes(visitor: Visitor) -> None:
-    _, page = await visitor.signed_in()
-    link = page.get_by_role("link", name="no route", exact=True)  # the alarm above it leads to the same place
-    letters = page.get_by_role("listitem").filter(has=link).locator(".big")
+@pytest.mark.slow
+async def test_the_keyboard_stays_where_it_is_while_the_overview_changes(visitor: Visitor, tenant: Scene) -> None:
+    tenant.send("nobody.wants.this")
+    _, page = await visitor.opens("/console/", key=tenant.admin)
+    link = page.locator(".inflow").get_by_role("link")  # the alarm above it leads to the same place
     await link.focus()
-    before = await letters.inner_text()
-    visitor.relay.send("nobody.wants.this")
-    await expect(letters).not_to_have_text(before)
+    tenant.send("nobody.wants.this")
+    await expect(page.locator(".inflow .big")).to_have_text("2")
     await expect(link).to_be_focused()

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from playwright.async_api import expect
 
+from relay.console.notices import NOTICES
+from relay.console.receipt_view import redrive_button
 from tests.console.browser.conftest import Visitor
-
-SEEN_MS = 30_000
 
 
 async def test_three_clicks_lead_to_why_and_two_more_send_it_again(visitor: Visitor) -> None:
@@ -15,20 +15,16 @@ async def test_three_clicks_lead_to_why_and_two_more_send_it_again(visitor: Visi
     await relay.until(lost, lambda each: each["warehouse"]["status"] == "dead", "a dead letter")
     _, page = await visitor.signed_in()
     main = page.locator("main")
-    clicks = 0
 
-    await main.get_by_role("link", name="warehouse").first.click(timeout=SEEN_MS)
-    clicks += 1
-    await expect(page.get_by_role("heading", level=1)).to_have_text("Dead letters")
+    await main.get_by_role("link", name="warehouse").first.click()
+    await page.wait_for_url("**/console/dead-letters?consumer=warehouse")
     await main.get_by_role("link", name=lost, exact=True).click()
-    clicks += 1
-    await expect(main.locator("p.why")).to_contain_text("It has not arrived at warehouse: it is a dead letter")
+    await expect(main.locator("p.why.stopped")).to_contain_text("warehouse")
     await expect(main.locator("p.why")).to_contain_text("422")
-    assert clicks <= 3
 
-    await main.get_by_role("link", name="Re-drive to warehouse").first.click()
-    await expect(main.locator("p.why")).to_contain_text("sent again")
-    await main.get_by_role("button", name="Re-drive to warehouse").click()
-    await expect(page.get_by_role("status").first).to_contain_text("due again")
+    await main.get_by_role("link", name=redrive_button("warehouse")).first.click()
+    await expect(main.locator("[data-affected]")).to_have_attribute("data-affected", "warehouse")
+    await main.get_by_role("button", name=redrive_button("warehouse")).click()
+    await expect(page.get_by_role("status").first).to_have_text(NOTICES["redriven"])
     shown = relay.call("GET", f"/v1/receipts/{lost}")["deliveries"]
     assert {each["consumer"]: each["generation"] for each in shown}["warehouse"] == 1

@@ -4,21 +4,21 @@ from __future__ import annotations
 
 from playwright.async_api import expect
 
-from tests.console.browser.conftest import Visitor
+from tests.console.browser.conftest import Visitor, wait_until_live
+from tests.support.scene import Scene
 
-SEEN_MS = 20_000
 
+async def test_the_overview_shows_by_itself_what_has_come_and_leads_to_it(visitor: Visitor, tenant: Scene) -> None:
+    unrouted = "/console/dead-letters?reason=no_route"
+    _, page = await visitor.opens("/console/", key=tenant.admin)
+    await wait_until_live(page)
 
-async def test_the_overview_shows_by_itself_what_has_come_and_leads_to_it(visitor: Visitor) -> None:
-    _, page = await visitor.signed_in()
-    explained = page.locator("#now")
-    await expect(page.locator("[data-live]")).to_have_text("live", timeout=SEEN_MS)
     for _ in range(3):
-        visitor.relay.send("nobody.wants.this")
-    row = explained.get_by_role("listitem").filter(has=page.get_by_role("link", name="no route"))
-    await expect(row.locator(".big")).not_to_have_text("0", timeout=SEEN_MS)
-    await expect(row.locator(".state")).to_have_text("page")
-    assert await row.get_by_role("link").get_attribute("href") == "/console/dead-letters?reason=no_route"
-    await expect(page.locator(".why.stopped").get_by_role("link")).to_have_attribute(
-        "href", "/console/dead-letters?reason=no_route"
-    )
+        tenant.send("nobody.wants.this")
+
+    row = page.locator("#now .inflow li")
+    await expect(row.locator(".big")).to_have_text("3")
+    await expect(row.locator(".state.bad")).to_be_visible()
+    await expect(row.get_by_role("link")).to_have_attribute("href", unrouted)
+    # On a busy machine, commit latency raises an alert of its own.
+    await expect(page.locator(f'.why.stopped a[href="{unrouted}"]')).to_be_visible()

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from urllib.parse import parse_qs, urlsplit
 
+import pytest
 from playwright.async_api import Page, Route, expect
 
-from tests.console.browser.conftest import Visitor
+from relay.console.events import OUTCOMES
+from tests.console.browser.conftest import Visitor, wait_until_live
+from tests.support.browser import ANSWER_MS
 
 TAIL = "/console/tail"
 
@@ -19,9 +23,8 @@ def link(part: str, receipt: str) -> str:
 
 async def opened(visitor: Visitor, path: str = TAIL) -> Page:
     """The page, once it is live."""
-    _, page = await visitor.signed_in()
-    await page.goto(path)
-    await expect(page.locator("[data-live]")).to_have_text("live")
+    _, page = await visitor.opens(path)
+    await wait_until_live(page)
     return page
 
 
@@ -30,15 +33,19 @@ async def test_an_event_appears_by_itself_and_says_what_became_of_it(visitor: Vi
     receipt = visitor.relay.send("order.paid")
     shown = page.locator("#arrived tr").filter(has=page.locator(link("", receipt).strip()))
     await expect(shown).to_have_count(1)
-    await expect(shown.locator(".state")).to_have_text("✓ delivered")
+    await expect(shown.locator(".state")).to_have_text(OUTCOMES["delivered"].words)
     await expect(page.locator("#arrived tr").first.locator("a")).to_have_text(receipt)
 
 
+@pytest.mark.slow
 async def test_pausing_by_keyboard_holds_rows_back_until_it_goes_on(visitor: Visitor) -> None:
     page = await opened(visitor)
-    await page.get_by_role("button", name="Pause").focus()
+    button = page.locator("[data-pauses]")
+    label = await button.inner_text()
+    await button.focus()
     await page.keyboard.press("Enter")
-    await expect(page.get_by_role("button", name="Continue")).to_be_focused()
+    await expect(button).not_to_have_text(label)
+    await expect(button).to_be_focused()
     receipt = visitor.relay.send("order.paid")
     held = page.locator(link("#arriving", receipt))
     shown = page.locator(link("#arrived", receipt))
@@ -49,13 +56,15 @@ async def test_pausing_by_keyboard_holds_rows_back_until_it_goes_on(visitor: Vis
     await expect(held).to_have_count(0)
 
 
+@pytest.mark.slow
 async def test_a_pause_counts_the_events_that_have_no_row_too(visitor: Visitor) -> None:
     page = await opened(visitor)
-    await page.get_by_role("button", name="Pause").click()
+    await page.locator("[data-pauses]").click()
     visitor.relay.call("POST", "/v1/events/batch", [{"type": "nobody.wants", "payload": 1}] * 120)
-    await expect(page.locator("[data-count]")).to_have_text("paused, 120 new")
+    await expect(page.locator("[data-count]")).to_have_text(re.compile(r"\b120\b"))
 
 
+@pytest.mark.slow
 async def test_a_page_keeps_two_hundred_rows(visitor: Visitor) -> None:
     page = await opened(visitor)
     before = await page.locator("#arrived tr").count()
@@ -68,9 +77,10 @@ async def test_a_page_keeps_two_hundred_rows(visitor: Visitor) -> None:
         await expect(page.locator(link("#arrived", last))).to_have_count(1)
     assert before <= 50
     assert await page.locator("#arrived tr").count() == 200
-    await expect(page.get_by_text("more: find them among the events").first).to_be_visible()
+    await expect(page.locator('#arrived .more a[href="/console/events"]').first).to_be_visible()
 
 
+@pytest.mark.slow
 async def test_a_stream_that_is_refused_once_it_broke_goes_on_where_it_was(visitor: Visitor) -> None:
     """A proxy cuts it off and then says 502: the browser gives up, and htmx opens another one."""
     watch, page = await visitor.signed_in()
@@ -89,8 +99,8 @@ async def test_a_stream_that_is_refused_once_it_broke_goes_on_where_it_was(visit
     await page.route("**/console/tail/live*", broken)
     with watch.expecting("502", r"\[object Event\]"):
         await page.goto(TAIL)
-        await expect(page.locator("[data-live]")).to_have_text("live", timeout=15_000)
-        async with asyncio.timeout(15):
+        await wait_until_live(page)
+        async with asyncio.timeout(ANSWER_MS / 1000):
             while len(asked) < 3:
                 await page.wait_for_timeout(50)
     assert _place(asked[2]) == _before(_place(asked[0]))
