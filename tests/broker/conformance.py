@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 
 import pytest
 
@@ -33,7 +34,7 @@ class Conformance:
 
     @pytest.mark.parametrize("count", [0, MESSAGE_DELIVERIES + 1])
     async def test_a_message_of_another_size_is_a_bug_of_the_caller(self, ground: Ground, count: int) -> None:
-        with pytest.raises(ValueError, match="ids"):
+        with pytest.raises(ValueError, match=str(MESSAGE_DELIVERIES)):
             await ground.consumer().announce([ids(1), ids(count)])
 
     async def test_nothing_to_announce_is_nothing(self, ground: Ground) -> None:
@@ -45,8 +46,9 @@ class Conformance:
         broker = ground.consumer()
         await broker.receive(count=1, wait_seconds=NOW)
         assert (await broker.standing()).unread_seconds == 0
+        began = time.monotonic()
         await broker.announce([ids(1)])
-        assert 0 <= (await broker.standing()).unread_seconds < 30
+        assert 0 <= (await broker.standing()).unread_seconds < time.monotonic() - began + 1
 
     async def test_no_more_is_received_than_was_asked_for(self, ground: Ground) -> None:
         broker = ground.consumer()
@@ -67,10 +69,10 @@ class Conformance:
     async def test_a_read_that_waits_holds_up_no_other_call(self, ground: Ground) -> None:
         broker = ground.consumer()
         waiting = asyncio.create_task(broker.receive(count=1, wait_seconds=LONG))
-        async with asyncio.timeout(LONG - 1):
-            assert (await broker.standing()).unread == 0
-            await broker.announce([ids(1)])
-            await waiting
+        await asyncio.sleep(0)
+        assert (await broker.standing()).unread == 0
+        await broker.announce([ids(1)])
+        assert deliveries(tuple(await waiting)) == ids(1), "the read was still waiting"
 
     async def test_a_read_without_news_ends_empty(self, ground: Ground) -> None:
         assert list(await ground.consumer().receive(count=1, wait_seconds=0.05)) == []
@@ -83,7 +85,7 @@ class Conformance:
                 await broker.receive(count=1, wait_seconds=LONG)
         await broker.announce([ids(1), ids(1, first=2)])
         found = deliveries(tuple(await broker.reclaim(idle_seconds=0, count=10)))
-        found += deliveries(tuple(await broker.receive(count=10, wait_seconds=1.0)))
+        found += deliveries(tuple(await broker.receive(count=10, wait_seconds=NOW)))
         found += deliveries(tuple(await broker.reclaim(idle_seconds=0, count=10)))
         assert set(found) == set(ids(2))
 
@@ -141,7 +143,7 @@ class Conformance:
         assert await heir.standing() == Standing(unread=0, pending=0)
 
     async def test_a_consumer_that_holds_something_outlives_its_process(self, ground: Ground) -> None:
-        """C128: what an ended process had read is still pending, so somebody can take it over."""
+        """What an ended process had read is still pending, so somebody can take it over."""
         stopped, heir = ground.consumer("a"), ground.consumer("b")
         await stopped.announce([[each] for each in ids(10)])
         read = await stopped.receive(count=10, wait_seconds=NOW)
@@ -151,7 +153,7 @@ class Conformance:
         assert deliveries(tuple(await heir.reclaim(idle_seconds=0, count=10))) == ids(9, first=2)
 
     async def test_a_consumer_that_holds_nothing_goes_with_its_process(self, ground: Ground) -> None:
-        """C128: else a fleet that restarts collects consumers for ever."""
+        """Else a fleet that restarts collects consumers for ever."""
         stopped = ground.consumer("a")
         await stopped.announce([ids(1)])
         (message,) = await stopped.receive(count=1, wait_seconds=NOW)
@@ -168,7 +170,6 @@ class Conformance:
         assert await ground.consumer().standing() == Standing(unread=0, pending=0)
 
     async def test_a_broker_that_came_back_empty_takes_and_gives_as_before(self, ground: Ground) -> None:
-        """C130."""
         broker = ground.consumer()
         await broker.announce([ids(1)])
         await broker.receive(count=1, wait_seconds=NOW)
@@ -178,7 +179,6 @@ class Conformance:
             assert deliveries(tuple(await broker.receive(count=10, wait_seconds=LONG))) == ids(2, first=first)
 
     async def test_a_broker_that_came_back_empty_is_told_of_once_per_loss(self, ground: Ground) -> None:
-        """C130."""
         broker = ground.consumer()
         await broker.receive(count=1, wait_seconds=NOW)
         assert ground.told == []
@@ -190,7 +190,7 @@ class Conformance:
         assert ground.told == [BrokerEmptied(), BrokerEmptied()]
 
     async def test_a_read_that_waits_survives_the_loss_of_everything(self, ground: Ground) -> None:
-        """C130: whatever the server says to whoever was blocked."""
+        """Whatever the server says to whoever was blocked."""
         broker, announcer = ground.consumer("a"), ground.consumer("b")
         await announcer.announce([ids(1)])
         await broker.receive(count=1, wait_seconds=NOW)

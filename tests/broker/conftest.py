@@ -10,11 +10,12 @@ from pathlib import Path
 import pytest
 import uvloop
 
-from relay.broker import RedisStreams, read_address
+from relay.broker import RedisStreams
 from relay.domain.telemetry import Listener
-from tests.broker.grounds import Ground, MemoryGround, RedisGround
+from tests.broker.grounds import Ground, MemoryGround, RedisGround, address_of
 from tests.support.memory_broker import MemoryStream
 from tests.support.stream_server import KINDS, StreamServer, find_stream_program
+from tests.support.variants import slow_after
 
 
 def pytest_asyncio_loop_factories() -> Mapping[str, Callable[[], asyncio.AbstractEventLoop]]:
@@ -36,7 +37,7 @@ def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[[str]
         yield server
 
 
-@pytest.fixture(params=KINDS)
+@pytest.fixture(params=slow_after(1, KINDS))
 def server(request: pytest.FixtureRequest, servers: Callable[[str], StreamServer]) -> StreamServer:
     """A running server of each kind in turn, empty."""
     running = servers(request.param)
@@ -47,7 +48,7 @@ def server(request: pytest.FixtureRequest, servers: Callable[[str], StreamServer
 OwnServer = Callable[..., StreamServer]
 
 
-@pytest.fixture(params=KINDS)
+@pytest.fixture(params=slow_after(1, KINDS))
 def own_server(
     request: pytest.FixtureRequest,
     tmp_path_factory: pytest.TempPathFactory,
@@ -69,7 +70,7 @@ async def connect() -> AsyncIterator[Callable[..., RedisStreams]]:
     async with AsyncExitStack() as stack:
 
         def made(url: str, consumer: str = "a", emit: Listener = lambda _: None) -> RedisStreams:
-            broker = RedisStreams(read_address(url), consumer=consumer, emit=emit)
+            broker = RedisStreams(address_of(url), consumer=consumer, emit=emit)
             stack.push_async_callback(broker.close)
             return broker
 

@@ -5,13 +5,21 @@ from __future__ import annotations
 import itertools
 from abc import ABC, abstractmethod
 from collections.abc import Coroutine
+from contextlib import contextmanager
+from functools import cache
 from typing import Any
 from uuid import UUID
 
-from relay.broker import Broker, Message, RedisStreams, read_address
+import pytest
+
+from relay.broker import Broker, BrokerUnavailable, Message, RedisStreams, read_address
+from relay.broker.redis_streams import GONE_SECONDS
 from relay.domain.telemetry import Happening
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.stream_server import StreamServer
+
+address_of = cache(read_address)
+"""Reading a URL loads the system's certificate authorities, which takes longer than most tests."""
 
 
 def ids(count: int, first: int = 1) -> list[UUID]:
@@ -32,6 +40,14 @@ def writes(broker: Broker) -> list[Coroutine[Any, Any, object]]:
         broker.reclaim(idle_seconds=0, count=1),
         broker.acknowledge(["1-0"]),
     ]
+
+
+@contextmanager
+def unavailable_because(*reasons):
+    """Expect `BrokerUnavailable` with one of these reasons."""
+    with pytest.raises(BrokerUnavailable) as raised:
+        yield raised
+    assert raised.value.reason in reasons, raised.value
 
 
 class Ground(ABC):
@@ -94,11 +110,12 @@ class RedisGround(Ground):
     def __init__(self, server: StreamServer, url: str | None = None) -> None:
         super().__init__()
         self.server = server
+        self.gone_seconds = GONE_SECONDS
         self.url = server.url if url is None else url
-        self.stream = read_address(self.url).stream
+        self.stream = address_of(self.url).stream
 
     def _make(self, name: str) -> RedisStreams:
-        return RedisStreams(read_address(self.url), consumer=name, emit=self.told.append)
+        return RedisStreams(address_of(self.url), consumer=name, emit=self.told.append, gone_seconds=self.gone_seconds)
 
     def flush(self) -> None:
         self.server.client.flushall()

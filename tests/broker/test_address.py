@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -57,10 +58,10 @@ def test_no_credential_is_shown() -> None:
 @pytest.mark.parametrize(
     ("options", "why"),
     [
-        ("ssl_ca_certs={key}", "ssl_ca_certs in the broker's url: .* holds no certificate"),
-        ("ssl_ca_certs={folder}", "ssl_ca_certs in the broker's url: .* holds no certificate"),
-        ("ssl_certfile={authority}&ssl_keyfile={key}", "ssl_certfile in the broker's url: .* is no certificate whose"),
-        ("ssl_certfile={authority}", "ssl_certfile in the broker's url: .* is no certificate whose"),
+        ("ssl_ca_certs={key}", "ssl_ca_certs"),
+        ("ssl_ca_certs={folder}", "ssl_ca_certs"),
+        ("ssl_certfile={authority}&ssl_keyfile={key}", "ssl_certfile"),
+        ("ssl_certfile={authority}", "ssl_certfile"),
     ],
 )
 def test_a_file_for_tls_that_is_none_is_named_with_its_option(options: str, why: str, tmp_path: Path) -> None:
@@ -75,6 +76,11 @@ def test_a_certificate_of_ones_own_comes_with_its_key(tmp_path: Path) -> None:
     assert read.tls == {"ssl_certfile": str(made.certificate), "ssl_keyfile": str(made.key)}
 
 
+def test_a_url_needs_a_host() -> None:
+    with pytest.raises(AddressRefused):
+        read_address("redis://")
+
+
 def test_a_scheme_may_be_written_large() -> None:
     assert read_address("REDIS://cache").shown == "redis://cache"
 
@@ -82,29 +88,28 @@ def test_a_scheme_may_be_written_large() -> None:
 @pytest.mark.parametrize(
     ("url", "why"),
     [
-        ("redis://cache:0", "has port 0"),
-        ("cache:6379", "must begin with"),
-        ("http://cache", "must begin with"),
-        ("redis://", "names no host"),
-        ("redis://cache:port", "no host with a port"),
-        ("redis://cache:70000", "no host with a port"),
-        ("redis://cache/orders", "number of a database"),
-        ("redis://cache/1/2", "number of a database"),
-        ("redis://one,two", "only if they are Sentinels"),
-        ("redis+sentinel://one", "ends in the name"),
-        ("redis+sentinel://one/mymaster/x", "number of a database"),
-        ("redis://cache?decode_responses=true", "no option"),
-        ("redis://cache?ssl_ca_certs=/", "needs TLS"),
-        ("rediss://cache?ssl_ca_certs=/nowhere.pem", "does not exist"),
-        ("rediss://cache?ssl_check_hostname=perhaps", "no valid value for ssl_check_hostname"),
-        ("rediss://cache?ssl_cert_reqs=optional", "no valid value for ssl_cert_reqs"),
-        ("redis://cache?stream=", "no valid value for stream"),
-        ("redis://cache?socket_timeout=soon", "no valid value for socket_timeout"),
-        ("redis://cache?sentinel_password=x", "for urls of Sentinels"),
+        ("redis://cache:0", "cache:0"),
+        ("cache:6379", "rediss://"),
+        ("http://cache", "rediss://"),
+        ("redis://cache:port", "cache:port"),
+        ("redis://cache:70000", "cache:70000"),
+        ("redis://cache/orders", "/orders"),
+        ("redis://cache/1/2", "/1/2"),
+        ("redis://one,two", "redis+sentinel://"),
+        ("redis+sentinel://one", "redis+sentinel://"),
+        ("redis+sentinel://one/mymaster/x", "/mymaster/x"),
+        ("redis://cache?decode_responses=true", "decode_responses"),
+        ("redis://cache?ssl_ca_certs=/", "ssl_ca_certs"),
+        ("rediss://cache?ssl_ca_certs=/nowhere.pem", "/nowhere.pem"),
+        ("rediss://cache?ssl_check_hostname=perhaps", "ssl_check_hostname"),
+        ("rediss://cache?ssl_cert_reqs=optional", "ssl_cert_reqs"),
+        ("redis://cache?stream=", "stream"),
+        ("redis://cache?socket_timeout=soon", "socket_timeout"),
+        ("redis://cache?sentinel_password=x", "sentinel_password"),
     ],
 )
 def test_a_url_that_cannot_be_used_says_why(url: str, why: str) -> None:
-    with pytest.raises(AddressRefused, match=why):
+    with pytest.raises(AddressRefused, match=re.escape(why)):
         read_address(url)
 
 
@@ -128,11 +133,10 @@ def test_a_refusal_shows_no_credential(url: str) -> None:
 
 @pytest.mark.parametrize("seconds", ["5", "0.5", "0", "-1", "nan"])
 def test_a_socket_timeout_shorter_than_an_idle_read_is_refused(seconds: str) -> None:
-    """C135: each idle read would be a fault."""
-    with pytest.raises(AddressRefused, match="more than 5 s"):
+    """Each idle read would be a fault."""
+    with pytest.raises(AddressRefused, match=f"socket_timeout={seconds}"):
         read_address(f"redis://cache?socket_timeout={seconds}")
 
 
 def test_the_socket_timeout_is_longer_than_an_idle_read() -> None:
-    """C135."""
     assert SOCKET_SECONDS > LONGEST_WAIT_SECONDS

@@ -1,4 +1,4 @@
-"""Consumers come and go, and what they held stays (C128), on real servers of each kind."""
+"""Consumers come and go, and what they held stays, on real servers of each kind."""
 
 from __future__ import annotations
 
@@ -6,14 +6,13 @@ import asyncio
 
 import pytest
 
-from relay.broker import redis_streams
 from tests.broker.grounds import RedisGround, deliveries, ids
 
 
 @pytest.fixture
-def gone_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def gone_at_once(redis_ground: RedisGround) -> None:
     """Whoever holds nothing counts as gone, however lately it asked."""
-    monkeypatch.setattr(redis_streams, "GONE_SECONDS", 0.0)
+    redis_ground.gone_seconds = 0.0
 
 
 async def test_a_killed_consumer_that_holds_nothing_is_forgotten(gone_at_once: None, redis_ground: RedisGround) -> None:
@@ -37,7 +36,7 @@ async def test_a_consumer_that_has_just_asked_is_not_forgotten(redis_ground: Red
 async def test_a_killed_consumer_is_kept_until_all_that_it_held_is_taken_over(
     gone_at_once: None, redis_ground: RedisGround
 ) -> None:
-    """C128: a clean-up after one claim would lose the other nine."""
+    """A clean-up after one claim would lose the other nine."""
     killed, heir = redis_ground.consumer("killed"), redis_ground.consumer("heir")
     await killed.announce([[each] for each in ids(10)])
     await killed.receive(count=10, wait_seconds=0)
@@ -60,7 +59,7 @@ async def test_a_forgotten_consumer_reads_on(gone_at_once: None, redis_ground: R
 
 
 async def test_nothing_is_lost_between_reading_and_forgetting(gone_at_once: None, redis_ground: RedisGround) -> None:
-    """C128: that a consumer holds nothing is looked at in the step that removes it."""
+    """That a consumer holds nothing is looked at in the step that removes it."""
     reader, cleaner, heir = (redis_ground.consumer(name) for name in ("reader", "cleaner", "heir"))
     await reader.announce([[each] for each in ids(200)])
 

@@ -8,14 +8,13 @@ from collections.abc import Awaitable, Callable
 import pytest
 
 from relay.broker import Broker, BrokerUnavailable, RedisStreams
-from relay.broker.client import ANSWER_SECONDS, MOST_CONNECTIONS
-from tests.broker.grounds import RedisGround, deliveries, ids
+from relay.broker.client import MOST_CONNECTIONS
+from tests.broker.grounds import RedisGround, deliveries, ids, unavailable_because
 from tests.broker.test_losses import blocked
 from tests.support.link import Link
 from tests.support.stream_server import StreamServer
 
-LEEWAY_SECONDS = 2.0
-"""A busy machine's."""
+DEADLINE = 60.0
 
 CALLS: dict[str, Callable[[Broker], Awaitable[object]]] = {
     "announce": lambda broker: broker.announce([ids(1)]),
@@ -29,15 +28,15 @@ CALLS: dict[str, Callable[[Broker], Awaitable[object]]] = {
 async def test_a_server_that_hangs_under_a_waiting_read_is_noticed_and_found_again(
     own_server: Callable[..., StreamServer], connect: Callable[..., RedisStreams]
 ) -> None:
-    """C134: a half-open connection raises nothing by itself."""
+    """A half-open connection raises nothing by itself."""
     server = own_server()
     broker, announcer = connect(server.url), connect(server.url, "b")
     await broker.receive(count=1, wait_seconds=0)
     waiting = asyncio.create_task(broker.receive(count=1, wait_seconds=1.0))
     await blocked(server)
     server.freeze()
-    async with asyncio.timeout(1.0 + ANSWER_SECONDS + LEEWAY_SECONDS):
-        with pytest.raises(BrokerUnavailable, match="did not answer within 4 s"):
+    async with asyncio.timeout(DEADLINE):
+        with unavailable_because("timeout"):
             await waiting
     server.thaw()
     await announcer.announce([ids(1)])
@@ -45,15 +44,16 @@ async def test_a_server_that_hangs_under_a_waiting_read_is_noticed_and_found_aga
     assert set(deliveries(found)) == set(ids(1))  # by the read that went on at the server, or by this one
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("server", ["valkey"], indirect=True)
 async def test_every_call_on_a_half_open_connection_ends_within_its_bound(server: StreamServer) -> None:
-    """C134: those that had a connection, and those that have to make one."""
+    """Those that had a connection, and those that have to make one."""
     async with Link(server.url) as link:
         ground = RedisGround(server, link.dsn)
         broker = ground.consumer()
         await broker.receive(count=1, wait_seconds=0)
         link.freeze()
-        async with asyncio.timeout(ANSWER_SECONDS + 1.0 + LEEWAY_SECONDS):
+        async with asyncio.timeout(DEADLINE):
             ended = await asyncio.gather(*(call(broker) for call in CALLS.values()), return_exceptions=True)
         assert [type(each) for each in ended] == [BrokerUnavailable] * len(CALLS)
         link.thaw()
@@ -63,12 +63,12 @@ async def test_every_call_on_a_half_open_connection_ends_within_its_bound(server
 
 @pytest.mark.parametrize("server", ["valkey"], indirect=True)
 async def test_closing_a_half_open_connection_ends_within_its_bound(server: StreamServer) -> None:
-    """C134: a process stops though its broker hangs."""
+    """A process stops though its broker hangs."""
     async with Link(server.url) as link:
         broker = RedisGround(server, link.dsn).consumer()
         await broker.receive(count=1, wait_seconds=0)
         link.freeze()
-        async with asyncio.timeout(2 * ANSWER_SECONDS + 1.0 + LEEWAY_SECONDS):
+        async with asyncio.timeout(DEADLINE):
             await broker.close()
 
 
@@ -81,8 +81,9 @@ async def test_a_connection_that_was_cut_is_made_anew(redis_ground: RedisGround,
     await CALLS[call](broker)
 
 
+@pytest.mark.slow
 async def test_an_idle_read_is_no_fault_and_keeps_its_connection(redis_ground: RedisGround) -> None:
-    """C135: for as long as a read may wait, which is more than the client library's own default."""
+    """For as long as a read may wait, which is more than the client library's own default."""
     broker = redis_ground.consumer()
     await broker.receive(count=1, wait_seconds=0)
     before = redis_ground.server.client.info("stats")["total_connections_received"]

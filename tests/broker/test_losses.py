@@ -1,4 +1,4 @@
-"""Whatever a server loses, reading goes on by itself (C130), on real servers of each kind."""
+"""Whatever a server loses, reading goes on by itself, on real servers of each kind."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
-from relay.broker import LONGEST_WAIT_SECONDS, BrokerUnavailable, RedisStreams, Standing
+from relay.broker import LONGEST_WAIT_SECONDS, RedisStreams, Standing
 from relay.broker.redis_streams import GROUP, MOST_REMADE
 from relay.domain.telemetry import BrokerEmptied, Happening
-from tests.broker.grounds import RedisGround, deliveries, ids
+from tests.broker.grounds import RedisGround, deliveries, ids, unavailable_because
 from tests.support.installation import eventually
-from tests.support.stream_server import StreamServer
+from tests.support.stream_server import KINDS, StreamServer
 
 STREAM = "relay.deliveries"
 
@@ -24,7 +24,7 @@ async def blocked(server: StreamServer, count: int = 1) -> None:
     async def wait() -> bool:
         return bool(server.client.info("clients")["blocked_clients"] == count)
 
-    await eventually(wait, 10, f"{count} reads wait")
+    await eventually(wait, 30, f"{count} reads wait")
 
 
 def swap(client: Any) -> None:
@@ -45,7 +45,6 @@ LOSSES: dict[str, Callable[[Any], object]] = {
 
 @pytest.mark.parametrize("loss", LOSSES)
 async def test_a_read_that_waits_gets_what_is_announced_after_a_loss(redis_ground: RedisGround, loss: str) -> None:
-    """C130."""
     server, reader, announcer = redis_ground.server, redis_ground.consumer("a"), redis_ground.consumer("b")
     await reader.receive(count=1, wait_seconds=0)
     waiting = asyncio.create_task(reader.receive(count=1, wait_seconds=LONGEST_WAIT_SECONDS))
@@ -58,7 +57,7 @@ async def test_a_read_that_waits_gets_what_is_announced_after_a_loss(redis_groun
 
 
 async def test_what_was_announced_while_there_was_no_group_is_read(redis_ground: RedisGround) -> None:
-    """C130: XADD makes the stream again without its group, which must not begin at the end."""
+    """XADD makes the stream again without its group, which must not begin at the end."""
     broker = redis_ground.consumer()
     await broker.receive(count=1, wait_seconds=0)
     redis_ground.flush()
@@ -68,7 +67,7 @@ async def test_what_was_announced_while_there_was_no_group_is_read(redis_ground:
 
 
 async def test_a_destroyed_group_reads_what_is_in_the_stream_again(redis_ground: RedisGround) -> None:
-    """C130: what it had read is announced twice rather than lost."""
+    """What it had read is announced twice rather than lost."""
     broker = redis_ground.consumer()
     await broker.announce([ids(1), ids(1, first=2)])
     await broker.receive(count=1, wait_seconds=0)
@@ -79,7 +78,7 @@ async def test_a_destroyed_group_reads_what_is_in_the_stream_again(redis_ground:
 async def test_a_server_that_was_restarted_empty_is_read_again(
     own_server: Callable[..., StreamServer], connect: Callable[..., RedisStreams]
 ) -> None:
-    """C130: a server without persistence comes back, and nothing of Relay is restarted."""
+    """A server without persistence comes back, and nothing of Relay is restarted."""
     server, told = own_server(), list[Happening]()
     broker = connect(server.url, emit=told.append)
     await broker.announce([ids(1)])
@@ -87,9 +86,9 @@ async def test_a_server_that_was_restarted_empty_is_read_again(
     waiting = asyncio.create_task(broker.receive(count=1, wait_seconds=LONGEST_WAIT_SECONDS))
     await blocked(server)
     server.kill()
-    with pytest.raises(BrokerUnavailable, match="cannot be reached"):
+    with unavailable_because("unreachable"):
         await waiting
-    with pytest.raises(BrokerUnavailable, match="cannot be reached"):
+    with unavailable_because("unreachable"):
         await broker.announce([ids(1)])
     server.start()
     await broker.announce([ids(1, first=2)])
@@ -100,7 +99,7 @@ async def test_a_server_that_was_restarted_empty_is_read_again(
 async def test_a_stream_that_is_evicted_is_made_again(
     own_server: Callable[..., StreamServer], connect: Callable[..., RedisStreams]
 ) -> None:
-    """C130: under an eviction policy, whoever else fills the server evicts the stream."""
+    """Under an eviction policy, whoever else fills the server evicts the stream."""
     server, told = own_server("--maxmemory-policy", "allkeys-lru"), list[Happening]()
     broker = connect(server.url, emit=told.append)
     await broker.announce([ids(50)])
@@ -121,18 +120,19 @@ async def test_a_stream_that_is_evicted_is_made_again(
 
 
 async def test_a_stream_that_is_lost_all_the_time_is_a_fault_with_its_reason(redis_ground: RedisGround) -> None:
-    """C130: NOGROUP comes at once, so whoever reads in a loop would go round and round, a line each time."""
+    """NOGROUP comes at once, so whoever reads in a loop would go round and round, a line each time."""
     broker = redis_ground.consumer()
     for _ in range(MOST_REMADE):
         await broker.receive(count=1, wait_seconds=0)
         redis_ground.flush()
-    with pytest.raises(BrokerUnavailable, match="maxmemory-policy must be noeviction"):
+    with unavailable_because("NOGROUP"):
         await broker.receive(count=1, wait_seconds=0)
     assert redis_ground.told == [BrokerEmptied()] * (MOST_REMADE - 1)
 
 
+@pytest.mark.parametrize("server", KINDS, indirect=True)  # The two servers report the loss with different errors.
 async def test_two_calls_that_find_the_group_gone_make_it_once(redis_ground: RedisGround) -> None:
-    """C130: a line per loss, not per task."""
+    """A line per loss, not per task."""
     broker = redis_ground.consumer()
     await broker.receive(count=1, wait_seconds=0)
     waiting = [asyncio.create_task(broker.receive(count=1, wait_seconds=LONGEST_WAIT_SECONDS)) for _ in range(4)]
@@ -143,7 +143,7 @@ async def test_two_calls_that_find_the_group_gone_make_it_once(redis_ground: Red
 
 
 async def test_a_fleet_that_finds_the_group_gone_makes_one(redis_ground: RedisGround) -> None:
-    """C130: BUSYGROUP is no fault."""
+    """BUSYGROUP is no fault."""
     fleet = [redis_ground.consumer(name) for name in "abcd"]
     await asyncio.gather(*(each.receive(count=1, wait_seconds=0) for each in fleet))
     redis_ground.flush()

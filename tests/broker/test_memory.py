@@ -6,9 +6,8 @@ import asyncio
 
 import pytest
 
-from relay.broker import BrokerUnavailable
 from relay.domain.telemetry import Happening
-from tests.broker.grounds import deliveries, ids, writes
+from tests.broker.grounds import deliveries, ids, unavailable_because, writes
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 
 
@@ -27,7 +26,7 @@ async def test_what_is_away_raises_and_comes_back_with_what_it_had(stream: Memor
     await broker.announce([ids(1)])
     stream.is_away = True
     for call in (broker.standing(), broker.receive(count=1, wait_seconds=0), broker.announce([ids(1, first=2)])):
-        with pytest.raises(BrokerUnavailable, match="is away"):
+        with unavailable_because("unreachable"):
             await call
     stream.is_away = False
     assert deliveries(tuple(await broker.receive(count=9, wait_seconds=0))) == ids(1)
@@ -40,7 +39,7 @@ async def test_what_is_demoted_answers_what_it_holds_and_takes_no_writes(
     stream.demote()
     assert (await broker.standing()).unread == 1
     for call in writes(broker):
-        with pytest.raises(BrokerUnavailable, match="takes no writes"):
+        with unavailable_because("READONLY"):
             await call
     stream.promote()
     assert deliveries(tuple(await broker.receive(count=9, wait_seconds=0))) == ids(1)
@@ -48,7 +47,7 @@ async def test_what_is_demoted_answers_what_it_holds_and_takes_no_writes(
 
 async def test_what_hangs_raises_after_its_bound(stream: MemoryStream, broker: MemoryBroker) -> None:
     stream.freeze()
-    with pytest.raises(BrokerUnavailable, match="did not answer"):
+    with unavailable_because("timeout"):
         await broker.standing()
     stream.thaw()
     await broker.standing()
@@ -59,7 +58,7 @@ async def test_a_read_that_waits_notices_that_the_broker_goes_away(stream: Memor
     await asyncio.sleep(0)
     await asyncio.sleep(0)
     stream.go_away()
-    with pytest.raises(BrokerUnavailable, match="is away"):
+    with unavailable_because("unreachable"):
         await waiting
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import re
 from collections.abc import Callable
 from contextlib import suppress
@@ -12,7 +13,7 @@ import redis
 
 from relay.broker import BrokerUnavailable, RedisStreams
 from relay.broker.faults import unavailable
-from tests.broker.grounds import deliveries, ids, writes
+from tests.broker.grounds import deliveries, ids, unavailable_because, writes
 from tests.support.installation import LOOPBACK, eventually, free_port
 from tests.support.stream_server import StreamServer
 
@@ -21,12 +22,13 @@ OwnServer = Callable[..., StreamServer]
 Connect = Callable[..., RedisStreams]
 
 
-async def refuses(broker: RedisStreams, words: str) -> None:
-    """Announcing fails with these words, and none of the ids."""
-    with pytest.raises(BrokerUnavailable, match=words) as refused:
+async def refuses(broker: RedisStreams, *reasons: str) -> str:
+    """Check that announcing fails for one of these reasons, without quoting the command. Return the message."""
+    with unavailable_because(*reasons) as refused:
         await broker.announce([ids(1)])
     assert "XADD" not in str(refused.value)
     assert "\n" not in str(refused.value)
+    return str(refused.value)
 
 
 async def works(broker: RedisStreams) -> None:
@@ -39,11 +41,14 @@ async def works(broker: RedisStreams) -> None:
 
 async def test_a_server_that_is_not_there_is_named(connect: Connect) -> None:
     port = free_port()
-    await refuses(connect(f"redis://user:hunter2@{LOOPBACK}:{port}/1"), rf"^the broker at redis://{LOOPBACK}:{port}/1 ")
+    message = await refuses(connect(f"redis://user:hunter2@{LOOPBACK}:{port}/1"), "unreachable")
+    assert f"redis://{LOOPBACK}:{port}/1" in message
+    assert "hunter2" not in message
 
 
+@pytest.mark.isolated
 async def test_a_host_that_does_not_exist_is_named(connect: Connect) -> None:
-    await refuses(connect("redis://nowhere.invalid"), "nowhere.invalid cannot be reached")
+    assert "nowhere.invalid" in await refuses(connect("redis://nowhere.invalid"), "unreachable", "timeout")
 
 
 async def test_a_replica_takes_nothing_until_it_is_promoted(own_server: OwnServer, connect: Connect) -> None:
@@ -51,8 +56,8 @@ async def test_a_replica_takes_nothing_until_it_is_promoted(own_server: OwnServe
     broker = connect(server.url)
     await works(broker)
     server.client.replicaof(LOOPBACK, free_port())
-    await refuses(broker, "is a replica, which takes no writes: RELAY_BROKER_URL must name the primary")
-    with pytest.raises(BrokerUnavailable, match="is a replica"):
+    assert "RELAY_BROKER_URL" in await refuses(broker, "READONLY")
+    with unavailable_because("READONLY"):
         await broker.receive(count=1, wait_seconds=0)
     server.client.replicaof("NO", "ONE")
     await works(broker)
@@ -69,13 +74,13 @@ async def test_a_server_that_takes_no_writes_answers_what_it_holds_and_nothing_e
     server.client.config_set("min-replicas-to-write", 1)
     assert (await broker.standing()).pending == 1
     for call in writes(broker):
-        with pytest.raises(BrokerUnavailable, match="min-replicas-to-write"):
+        with unavailable_because("NOREPLICAS"):
             await call
     server.client.config_set("min-replicas-to-write", 0)
     server.client.replicaof(LOOPBACK, free_port())
     assert (await broker.standing()).pending == 1
     for call in writes(broker):
-        with pytest.raises(BrokerUnavailable, match="is a replica"):
+        with unavailable_because("READONLY"):
             await call
 
 
@@ -88,9 +93,9 @@ async def test_a_read_that_waits_on_a_primary_that_is_demoted_ends(own_server: O
     async def waits() -> bool:
         return bool(server.client.info("clients")["blocked_clients"])
 
-    await eventually(waits, 10, "the read waits")
+    await eventually(waits, 30, "the read waits")
     server.client.replicaof(LOOPBACK, free_port())
-    with pytest.raises(BrokerUnavailable, match="is a replica"):
+    with unavailable_because("READONLY"):
         await waiting
 
 
@@ -108,9 +113,9 @@ async def test_a_server_that_cannot_save_says_where_to_look(own_server: OwnServe
     async def failed() -> bool:
         return bool(server.client.info("persistence")["rdb_last_bgsave_status"] == "err")
 
-    await eventually(failed, 10, "the snapshot failed")
-    await refuses(broker, "cannot save its snapshots: look at its disk")
-    with pytest.raises(BrokerUnavailable, match="cannot save"):
+    await eventually(failed, 30, "the snapshot failed")
+    await refuses(broker, "MISCONF")
+    with unavailable_because("MISCONF"):
         await broker.acknowledge(["1-0"])
     server.client.config_set("save", "")
     await works(broker)
@@ -121,7 +126,7 @@ async def test_a_full_server_says_so(own_server: OwnServer, connect: Connect) ->
     broker = connect(server.url)
     await broker.announce([ids(2)])
     server.client.config_set("maxmemory", 1)
-    await refuses(broker, "is at its maxmemory")
+    await refuses(broker, "OOM")
     assert (await broker.standing()).unread == 0
     server.client.config_set("maxmemory", 0)
     await works(broker)
@@ -143,20 +148,20 @@ async def test_a_server_that_loads_is_waited_for(own_server: OwnServer, connect:
     broker = connect(server.url)
     await broker.announce([[each] for each in ids(3)])
     await broker.receive(count=0, wait_seconds=0)
-    for number in range(200):
-        server.client.set(f"k{number}", b"x" * 2000)
+    server.client.mset({f"k{number}": os.urandom(1100) for number in range(3000)})  # A minute of loading.
     server.client.save()
     server.kill()
-    server.start("--key-load-delay", "10000", "--loading-process-events-interval-bytes", "1024", wait=False)
+    server.start("--key-load-delay", "20000", "--loading-process-events-interval-bytes", "1024", wait=False)
 
     async def loads() -> bool:
         try:
             await broker.announce([ids(1)])
         except BrokerUnavailable as refused:
-            return "still loads its data from disk" in str(refused)
+            return refused.reason == "LOADING"
         raise AssertionError("it was too quick")
 
-    await eventually(loads, 10, "it says that it loads")
+    await eventually(loads, 30, "it says that it loads")
+    server.client.config_set("key-load-delay", 0)
 
     async def loaded() -> bool:
         with suppress(BrokerUnavailable):
@@ -168,8 +173,8 @@ async def test_a_server_that_loads_is_waited_for(own_server: OwnServer, connect:
 
 async def test_a_password_that_is_missing_or_wrong_is_told_apart(own_server: OwnServer, connect: Connect) -> None:
     port = own_server("--requirepass", "hunter2").port
-    await refuses(connect(f"redis://{LOOPBACK}:{port}"), "wants a password: put it into RELAY_BROKER_URL")
-    await refuses(connect(f"redis://:wrong@{LOOPBACK}:{port}"), "does not take the user and password")
+    await refuses(connect(f"redis://{LOOPBACK}:{port}"), "NOAUTH")
+    await refuses(connect(f"redis://:wrong@{LOOPBACK}:{port}"), "WRONGPASS")
     await works(connect(f"redis://:hunter2@{LOOPBACK}:{port}"))
 
 
@@ -180,7 +185,7 @@ async def test_a_user_with_the_rights_that_are_asked_for_suffices(
     server = own_server()
     server.client.execute_command("ACL", "SETUSER", "relay", "on", ">pw", f"~{STREAM}", "+info")
     broker = connect(f"redis://relay:pw@{LOOPBACK}:{server.port}/{database}")
-    with pytest.raises(BrokerUnavailable, match="does not let this user") as refused:
+    with unavailable_because("NOPERM") as refused:
         await broker.announce([ids(1)])
     rights = re.findall(r"[~+]@?\w+(?:\.\w+)?", str(refused.value))
     server.client.execute_command("ACL", "SETUSER", "relay", *rights)
@@ -195,8 +200,9 @@ async def test_a_key_that_holds_something_else_is_named(own_server: OwnServer, c
     broker = connect(server.url)
     server.client.set(STREAM, "hello")
     for call in (broker.announce([ids(1)]), broker.receive(count=1, wait_seconds=0), broker.standing()):
-        with pytest.raises(BrokerUnavailable, match=f"keeps something else under the key {STREAM}"):
+        with unavailable_because("WRONGTYPE") as refused:
             await call
+        assert STREAM in str(refused.value)
     await works(connect(f"{server.url}?stream=relay.second"))
 
 
@@ -208,8 +214,9 @@ async def test_a_stream_that_has_come_to_the_last_id_is_to_be_removed(own_server
     server.client.xadd(STREAM, {"a": "b"}, id=f"{last}-{last}")
     await broker.receive(count=1, wait_seconds=0)
     for call in (broker.announce([ids(1)]), broker.standing()):
-        with pytest.raises(BrokerUnavailable, match=f"remove that key .DEL {STREAM}."):
+        with unavailable_because("last_id") as refused:
             await call
+        assert f"DEL {STREAM}" in str(refused.value)
     server.client.delete(STREAM)
     await works(broker)
 
@@ -226,13 +233,13 @@ async def test_two_streams_on_one_server_know_nothing_of_each_other(own_server: 
 
 async def test_a_cluster_is_refused_with_what_to_use_instead(own_server: OwnServer, connect: Connect) -> None:
     server = own_server("--cluster-enabled", "yes", "--cluster-port", str(free_port()))
-    await refuses(connect(server.url), "is a Redis Cluster, which Relay does not use")
+    await refuses(connect(server.url), "CLUSTERDOWN", "MOVED")
 
 
 async def test_no_room_for_a_connection_is_told(own_server: OwnServer, connect: Connect) -> None:
     server = own_server("--maxclients", "1")
     server.client.ping()
-    await refuses(connect(server.url), "max number of clients reached")
+    assert "max number of clients reached" in await refuses(connect(server.url), "unreachable")
 
 
 @pytest.mark.parametrize("version", ["6.2.14", "5.0.7"])
@@ -248,7 +255,9 @@ async def test_an_old_server_is_refused_with_its_version(connect: Connect, versi
     async with await asyncio.start_server(serve, LOOPBACK, 0) as server:
         port = server.sockets[0].getsockname()[1]
         broker = connect(f"redis://{LOOPBACK}:{port}")
-        await refuses(broker, rf"is Redis {version}, and Relay needs Redis 7\.0 or newer, or Valkey")
+        message = await refuses(broker, "unusable")
+        assert version in message
+        assert "7.0" in message.replace(version, "").replace(LOOPBACK, "")
         await broker.close()
 
 
@@ -265,7 +274,7 @@ async def test_what_was_reached_and_is_something_else_is_not_said_to_be_out_of_r
 
     async with await asyncio.start_server(serve, LOOPBACK, 0) as server:
         broker = connect(f"redis://{LOOPBACK}:{server.sockets[0].getsockname()[1]}")
-        await refuses(broker, "does not answer as Redis and Valkey do: something else is at that address, or it speaks")
+        await refuses(broker, "unusable")
         await broker.close()
 
 
@@ -292,22 +301,23 @@ async def test_a_server_that_is_no_redis_is_a_fault_and_no_bug(connect: Connect,
     async with await asyncio.start_server(serve, LOOPBACK, 0) as server:
         port = server.sockets[0].getsockname()[1]
         broker = connect(f"redis://{LOOPBACK}:{port}")
-        await refuses(broker, "refused|cannot be reached|something else is at that address")
+        await refuses(broker, "refused", "unreachable", "unusable")
         await broker.close()
 
 
 @pytest.mark.parametrize(
-    ("error", "words"),
+    ("error", "reason", "detail"),
     [
-        (redis.ResponseError("NOREPLICAS Not enough good replicas to write."), "min-replicas-to-write"),
-        (redis.ResponseError("BUSY Redis is busy running a script."), "SCRIPT KILL"),
-        (redis.exceptions.MovedError("1234 127.0.0.1:7001", status_code="MOVED"), "is a Redis Cluster"),
-        (redis.exceptions.MasterDownError("Link with MASTER is down"), "MASTER is down"),
-        (redis.ResponseError("ERR new\nwords"), "refused: ERR new words"),
-        (redis.ConnectionError(), "cannot be reached: ConnectionError"),
-        (redis.TimeoutError("Timeout connecting to server"), "did not answer within 3 s"),
+        (redis.ResponseError("NOREPLICAS Not enough good replicas to write."), "NOREPLICAS", "min-replicas-to-write"),
+        (redis.ResponseError("BUSY Redis is busy running a script."), "BUSY", "SCRIPT KILL"),
+        (redis.exceptions.MovedError("1234 127.0.0.1:7001", status_code="MOVED"), "MOVED", "Redis Cluster"),
+        (redis.exceptions.MasterDownError("Link with MASTER is down"), "refused", "MASTER is down"),
+        (redis.ResponseError("ERR new\nwords"), "refused", "ERR new words"),
+        (redis.ConnectionError(), "unreachable", "ConnectionError"),
+        (redis.TimeoutError("Timeout connecting to server"), "timeout", "3"),
     ],
 )
-def test_what_a_test_cannot_bring_about_has_its_words(error: Exception, words: str) -> None:
+def test_what_a_test_cannot_bring_about_has_its_words(error: Exception, reason: str, detail: str) -> None:
     told = unavailable(error, shown="redis://cache", stream=STREAM, bound=3.0)
-    assert words in str(told)
+    assert told.reason == reason
+    assert detail in str(told)

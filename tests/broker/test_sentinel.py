@@ -10,7 +10,7 @@ from dataclasses import dataclass
 import pytest
 
 from relay.broker import LONGEST_WAIT_SECONDS, BrokerUnavailable, RedisStreams
-from tests.broker.grounds import deliveries, ids
+from tests.broker.grounds import deliveries, ids, unavailable_because
 from tests.broker.test_losses import blocked
 from tests.support.installation import LOOPBACK, eventually, free_port
 from tests.support.stream_server import StreamServer
@@ -61,6 +61,12 @@ async def watched(own_server: Callable[..., StreamServer]) -> Watched:
     return made
 
 
+@pytest.fixture
+def sentinel(own_server):
+    """A Sentinel that watches a primary without a replica."""
+    return own_server(f"sentinel monitor mymaster {LOOPBACK} {own_server().port} 1", sentinel=True)
+
+
 async def works_again(broker: RedisStreams) -> None:
     async def announces() -> bool:
         with suppress(BrokerUnavailable):
@@ -71,6 +77,7 @@ async def works_again(broker: RedisStreams) -> None:
     await eventually(announces, FAILOVER_SECONDS, "something can be announced")
 
 
+@pytest.mark.slow
 async def test_the_primary_is_found_though_a_sentinel_is_away(watched: Watched, connect: Connect) -> None:
     broker = connect(watched.url)
     await broker.announce([ids(1)])
@@ -93,8 +100,9 @@ async def test_a_primary_that_dies_is_left_for_its_successor(watched: Watched, c
     assert message in await broker.reclaim(idle_seconds=0, count=9)  # the successor knows what was pending
 
 
+@pytest.mark.slow
 async def test_a_primary_that_hangs_is_left_for_its_successor(watched: Watched, connect: Connect) -> None:
-    """C134: its connections stay open and say nothing."""
+    """Its connections stay open and say nothing."""
     broker = connect(watched.url)
     await broker.announce([ids(1)])
     await broker.receive(count=1, wait_seconds=1)
@@ -108,6 +116,7 @@ async def test_a_primary_that_hangs_is_left_for_its_successor(watched: Watched, 
     assert watched.replica.client.info("replication")["role"] == "master"
 
 
+@pytest.mark.slow
 async def test_a_primary_that_is_demoted_is_left_for_its_successor(watched: Watched, connect: Connect) -> None:
     """It still answers, with READONLY."""
     broker = connect(watched.url)
@@ -124,23 +133,23 @@ async def test_a_primary_that_is_demoted_is_left_for_its_successor(watched: Watc
     assert watched.replica.client.info("replication")["role"] == "master"
 
 
-async def test_a_name_that_no_sentinel_knows_is_told(watched: Watched, connect: Connect) -> None:
-    with pytest.raises(BrokerUnavailable, match=r"no Sentinel answers, or takes .*, or knows a primary of this name"):
-        await connect(f"redis+sentinel://{LOOPBACK}:{watched.sentinel.port}/other").standing()
+async def test_a_name_that_no_sentinel_knows_is_told(sentinel, connect: Connect) -> None:
+    with unavailable_because("no_primary"):
+        await connect(f"redis+sentinel://{LOOPBACK}:{sentinel.port}/other").standing()
 
 
-async def test_a_server_that_is_taken_for_a_sentinel_is_told(watched: Watched, connect: Connect) -> None:
-    with pytest.raises(BrokerUnavailable, match="is no Sentinel: write redis://"):
-        await connect(f"redis+sentinel://{LOOPBACK}:{watched.primary.port}/mymaster").standing()
+async def test_a_server_that_is_taken_for_a_sentinel_is_told(own_server, connect: Connect) -> None:
+    with unavailable_because("no_sentinel"):
+        await connect(f"redis+sentinel://{LOOPBACK}:{own_server().port}/mymaster").standing()
 
 
-async def test_a_sentinel_that_is_taken_for_a_server_is_told(watched: Watched, connect: Connect) -> None:
-    broker = connect(watched.sentinel.url)
+async def test_a_sentinel_that_is_taken_for_a_server_is_told(sentinel, connect: Connect) -> None:
+    broker = connect(sentinel.url)
     for call in (broker.announce([ids(1)]), broker.receive(count=1, wait_seconds=0), broker.standing()):
-        with pytest.raises(BrokerUnavailable, match=r"knows no streams: if it is a Sentinel, write redis\+sentinel://"):
+        with unavailable_because("no_streams"):
             await call
 
 
 async def test_sentinels_that_are_all_away_are_told(connect: Connect) -> None:
-    with pytest.raises(BrokerUnavailable, match="no Sentinel answers"):
+    with unavailable_because("no_primary"):
         await connect(f"redis+sentinel://{LOOPBACK}:{free_port()},{LOOPBACK}:{free_port()}/mymaster").standing()

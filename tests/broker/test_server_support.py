@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.support import stream_server
 from tests.support.installation import NotInTime
-from tests.support.stream_server import StreamProgram, StreamServer
+from tests.support.stream_server import StreamServer
+from tests.support.tools import Program
 
 
 def started_in(folder: Path) -> list[int]:
@@ -31,10 +31,9 @@ def test_a_server_is_known_by_its_environment(own_server: Callable[..., StreamSe
     assert len(started_in(server.folder)) == 1
 
 
-def test_a_server_that_never_answers_is_not_left_running(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_server_that_never_answers_is_not_left_running(tmp_path: Path) -> None:
     (script := tmp_path / "silent").write_text("#!/bin/sh\nexec sleep 60\n")
     script.chmod(0o755)
-    monkeypatch.setattr(stream_server, "READY_SECONDS", 0.1)
-    with pytest.raises(NotInTime), StreamServer(StreamProgram(script), tmp_path):
+    with pytest.raises(NotInTime), StreamServer(Program(script), tmp_path, ready_seconds=0.1):
         pass
     assert started_in(tmp_path) == []

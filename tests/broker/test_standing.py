@@ -59,7 +59,7 @@ async def test_the_oldest_unread_message_says_for_how_long_it_stands_there(redis
     for ago in (90, 60, 30):
         client.xadd(STREAM, {"ids": ids(1)[0].bytes}, id=f"{(seconds - ago) * 1000}-0")
     await broker.receive(count=1, wait_seconds=0)
-    assert 60 <= (await broker.standing()).unread_seconds < 80
+    assert 60 <= (await broker.standing()).unread_seconds < 61 + client.time()[0] - seconds
 
 
 async def test_a_message_of_the_time_to_come_stands_there_for_less_than_nothing(redis_ground: RedisGround) -> None:
@@ -68,7 +68,7 @@ async def test_a_message_of_the_time_to_come_stands_there_for_less_than_nothing(
     await broker.receive(count=1, wait_seconds=0)
     seconds, _ = client.time()
     client.xadd(STREAM, {"ids": ids(1)[0].bytes}, id=f"{(seconds + 3_600) * 1000}-0")
-    assert -3_601 < (await broker.standing()).unread_seconds < -3_500
+    assert -3_601 < (await broker.standing()).unread_seconds < -3_599 + client.time()[0] - seconds
 
 
 async def test_the_stream_keeps_nothing_that_was_acknowledged(redis_ground: RedisGround) -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from relay.broker import BrokerUnavailable, RedisStreams
-from tests.broker.grounds import deliveries, ids
+from tests.broker.grounds import deliveries, ids, unavailable_because
 from tests.support.certificates import ClientAuthority, ServerCertificate, issue
 from tests.support.installation import LOOPBACK, free_port
 from tests.support.stream_server import StreamServer
@@ -81,10 +81,11 @@ async def test_plain_words_to_an_encrypted_port_are_a_fault(
 ) -> None:
     port, options = encrypted(certificate)
     own_server(*options)
-    with pytest.raises(BrokerUnavailable, match="cannot be reached"):
+    with unavailable_because("unreachable"):
         await connect(f"redis://{LOOPBACK}:{port}").standing()
 
 
+@pytest.mark.slow
 async def test_sentinels_and_their_primary_are_reached_over_tls(
     own_server: Callable[..., StreamServer], connect: Connect, certificate: ServerCertificate
 ) -> None:

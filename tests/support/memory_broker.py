@@ -89,7 +89,7 @@ class MemoryStream:
         """Add an entry that Relay cannot read."""
         self._add(None)
 
-    async def until_consumed(self, dispatchers: int = 1, within: float = 15.0) -> None:
+    async def until_consumed(self, dispatchers: int = 1, within: float = 30.0) -> None:
         """Return once so many have waited for a message. Raises `TimeoutError`.
 
         A dispatcher polls at first, and tells that the broker serves while its last claim may still be under way: what
@@ -232,11 +232,11 @@ class MemoryBroker:
                 async with asyncio.timeout(stream.bound_seconds):
                     await stream._flowing.wait()
             except TimeoutError:
-                raise BrokerUnavailable("the broker in memory did not answer") from None
+                raise BrokerUnavailable("the broker in memory did not answer", reason="timeout") from None
         if stream.is_away:
-            raise BrokerUnavailable("the broker in memory is away")
+            raise BrokerUnavailable("the broker in memory is away", reason="unreachable")
         if stream.is_replica and call != "standing":
-            raise BrokerUnavailable("the broker in memory takes no writes")
+            raise BrokerUnavailable("the broker in memory takes no writes", reason="READONLY")
 
     def _notice(self) -> None:
         if self._life not in (None, self._stream.lives):

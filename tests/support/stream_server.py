@@ -17,6 +17,8 @@ from types import TracebackType
 from typing import Any, Self
 
 import redis
+from redis.backoff import NoBackoff
+from redis.retry import Retry
 
 from tests.support.installation import LOOPBACK, NotInTime, free_port
 from tests.support.tools import Program, find_program
@@ -46,13 +48,23 @@ def valkey() -> Program:
 class StreamServer:
     """A server; running inside its block. `options` are lines of its configuration, as on its command line."""
 
-    def __init__(self, program: Program, folder: Path, *options: str, sentinel: bool = False) -> None:
+    def __init__(
+        self,
+        program: Program,
+        folder: Path,
+        *options: str,
+        sentinel: bool = False,
+        ready_seconds: float = READY_SECONDS,
+    ) -> None:
+        self._ready_seconds = ready_seconds
         self._program, self._folder, self._options = program, folder, options
         self._sentinel = sentinel
         self._process: subprocess.Popen[bytes] | None = None
         self._frozen = False
         self.port = free_port()
-        self.client: Any = redis.Redis(LOOPBACK, self.port, protocol=2, socket_timeout=READY_SECONDS)
+        self.client: Any = redis.Redis(
+            LOOPBACK, self.port, protocol=2, socket_timeout=READY_SECONDS, retry=Retry(NoBackoff(), 1)
+        )
 
     @property
     def url(self) -> str:
@@ -121,10 +133,10 @@ class StreamServer:
             return False
 
     def _until_it_answers(self) -> None:
-        ends = time.monotonic() + READY_SECONDS
+        ends = time.monotonic() + self._ready_seconds
         while not self._answers():
             if time.monotonic() > ends:
-                raise NotInTime(f"not within {READY_SECONDS:g} s: the server answers; it said {self.log}")
+                raise NotInTime(f"not within {self._ready_seconds:g} s: the server answers; it said {self.log}")
             time.sleep(LOOK_AGAIN_SECONDS)
 
     def kill(self) -> None:

@@ -13,6 +13,8 @@ from relay.domain.endpoint import Destination
 from relay.domain.outcome import OutcomeClass, rule
 from relay.domain.secret import Secret
 from relay.domain.sending import ErrorClass, Meaning, SendFacts
+from relay.domain.signing import InvalidSecret
+from relay.transports import discord, telegram
 from tests.transports.chats import BOT, BOT_SECRET, DISCORD, HOOK, TELEGRAM, event, read, ready
 from tests.transports.samples import AT, CLAIMED, ENTROPY
 
@@ -34,7 +36,7 @@ def reason(facts: SendFacts) -> str:
 
 @pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
 def test_chat_platforms_are_ruled_by_the_one_table_with_exceptions_of_their_own(destination: Destination) -> None:
-    """C93: a token, a chat or a webhook that is no longer good ends its endpoint; a bare yes is no proof."""
+    """A token, a chat or a webhook that is no longer good ends its endpoint; a bare yes is no proof."""
     ruled = {status: reason(read(destination, status, b"")) for status in STATUSES}
     proven = {200, 204} if destination is DISCORD else set()
     for status in STATUSES:
@@ -74,7 +76,6 @@ def test_a_200_that_tells_of_an_error_is_that_error() -> None:
 
 
 def test_telegrams_wait_in_the_body_becomes_the_common_one() -> None:
-    """C144."""
     facts = read(TELEGRAM, 429, refused(429, "Too Many Requests: retry after 35", retry_after=35))
     assert facts.headers == (("retry-after", "35"),)
     assert (reason(facts), rule(facts).answered) == ("throttled", True)
@@ -122,7 +123,7 @@ def test_the_longer_of_two_waits_counts_and_stands_first() -> None:
     ],
 )
 def test_telegrams_errors_are_told_in_its_own_words(status: int, description: str, expected: str) -> None:
-    """C139: a text that Telegram cannot take is not tried again."""
+    """A text that Telegram cannot take is not tried again."""
     facts = read(TELEGRAM, status, refused(status, description))
     assert (reason(facts), facts.detail.startswith(description)) == (expected, True)
 
@@ -144,25 +145,22 @@ def test_discords_errors_are_told_with_their_codes(status: int, code: int, sente
     assert (reason(facts), facts.detail.startswith(f"{sentence} ({code})" if code else sentence)) == (expected, True)
 
 
-@pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
-def test_an_endpoint_that_is_gone_says_what_to_do(destination: Destination) -> None:
-    assert all("resume" in read(destination, status, b"").detail for status in GONE)
+@pytest.mark.parametrize(("destination", "advice"), [(TELEGRAM, telegram._GONE), (DISCORD, discord._GONE)])
+def test_an_endpoint_that_is_gone_says_what_to_do(destination: Destination, advice: dict[int, str]) -> None:
+    assert all(advice[status] in read(destination, status, b"").detail for status in GONE)
 
 
 def test_a_chat_that_is_not_there_says_what_to_do() -> None:
     says = read(TELEGRAM, 400, refused(400, "Bad Request: chat not found")).detail
-    assert "correct the endpoint's url" in says
-    assert "resume the endpoint" in says
+    assert telegram._NO_SUCH_CHAT in says
 
 
 def test_a_group_that_moved_names_its_new_id_and_what_to_do() -> None:
     sentence = "Bad Request: group chat was upgraded to a supergroup chat"
     facts = read(TELEGRAM, 400, refused(400, sentence, migrate_to_chat_id=-1009876543210))
     assert reason(facts) == "gone"
-    assert facts.detail == (
-        f"{sentence}; the group is now telegram://-1009876543210:"
-        " change the endpoint's url to that, resume it, then redrive"
-    )
+    assert facts.detail.startswith(sentence)
+    assert "telegram://-1009876543210" in facts.detail
 
 
 @pytest.mark.parametrize(
@@ -239,9 +237,10 @@ def test_a_chat_may_be_silent_for_the_time_that_its_endpoint_names(destination: 
 
 @pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
 def test_a_chat_whose_url_or_token_has_not_its_form_is_not_prepared(destination: Destination) -> None:
-    for changes in ({"url": "https://example.com/"}, {"secret": Secret("a/../b")}):
-        with pytest.raises(ValueError, match=r"write|the secret"):
-            ready(replace(destination, **changes))
+    with pytest.raises(ValueError, match=f"{destination.transport}://"):
+        ready(replace(destination, url="https://example.com/"))
+    with pytest.raises(InvalidSecret):
+        ready(replace(destination, secret=Secret("a/../b")))
 
 
 @settings(max_examples=200)

@@ -46,7 +46,6 @@ def test_the_width_is_the_platforms_count(text: str) -> None:
     ],
 )
 def test_a_telegram_text_is_cut_in_utf16_units_between_characters_and_marked(text: str) -> None:
-    """C136."""
     sent = shown(TELEGRAM, event(text))
     assert sent.startswith("invoice.paid\n\n")
     assert 4096 - len(FAMILY) * 2 <= utf16(sent) <= 4096
@@ -60,7 +59,7 @@ def test_a_telegram_text_is_cut_in_utf16_units_between_characters_and_marked(tex
 @pytest.mark.parametrize("room", range(1, 12))
 @pytest.mark.parametrize("cluster", CLUSTERS)
 def test_a_cut_does_not_part_what_looks_like_one_character(cluster: str, room: int) -> None:
-    """C136: a family emoji across the boundary."""
+    """A family emoji across the boundary."""
     text = ("x" + cluster) * 4
     cut = fitted(text, room + 1, Unit.CODE_POINTS).removesuffix(MARK)
     whole = [("x" + cluster) * times + end for times in range(5) for end in ("", "x")]
@@ -95,19 +94,19 @@ def test_any_payload_gives_a_valid_message_within_the_limit(
     "payload", [rb'{"s":"x\ud83d"}', rb'{"\ud800":1}', rb'{"s":"\udc00\ud800"}', b'{"s":"\xed\xa0\x80"}']
 )
 def test_half_a_surrogate_pair_is_shown_as_it_was_written(destination: Destination, payload: bytes) -> None:
-    """Case C70, in chats: an escape stands there as an escape; bytes that are no text are told of."""
+    """An escape stands there as an escape; bytes that are no text are told of."""
     text = shown(destination, event(payload, "application/json"))
     assert text.encode()
     escapes = [part for part in payload.decode("latin-1").split('"') if part.startswith(("\\u", "x\\u"))]
     assert all(escape in text for escape in escapes)
-    assert escapes or "not UTF-8" in text
+    assert escapes or readable(payload, "application/json").is_note
 
 
 @pytest.mark.parametrize(("destination", "limit", "unit"), LIMITS)
 def test_a_push_of_megabytes_is_a_message_that_says_it_goes_on(
     destination: Destination, limit: int, unit: Unit
 ) -> None:
-    """Case C162, in chats: cut between characters and marked, where HTTP has all of it."""
+    """The text is cut between characters and marked, where HTTP has all of it."""
     payload = json.dumps({"commits": [{"message": f"\u00c4nderung {n} \u20ac" * 100} for n in range(2000)]})
     text = shown(destination, event(payload, "application/json"))
     assert MARK in text[-20:]
@@ -116,9 +115,13 @@ def test_a_push_of_megabytes_is_a_message_that_says_it_goes_on(
 
 @pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
 def test_a_payload_that_is_empty_or_no_text_is_told_of(destination: Destination) -> None:
-    assert "(no payload)" in shown(destination, event(b""))
-    assert "(3 bytes, not UTF-8, image/png)" in shown(destination, event(b"\xff\xfe\x00", "image/png"))
-    assert "(1 bytes, not UTF-8, of no type)" in shown(destination, event(b"\xff", ""))
+    notes = [(b"", "", []), (b"\xff\xfe\x00", "image/png", ["3", "image/png"]), (b"\xff", "", ["1"])]
+    for payload, content_type, details in notes:
+        note = readable(payload, content_type)
+        assert note.is_note
+        assert note.text
+        assert all(detail in note.text for detail in details)
+        assert note.text in shown(destination, event(payload, content_type))
 
 
 @pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
@@ -173,7 +176,7 @@ MARKUP = r"a_b@example.test *x `tick [l](javascript:x <b &amp; 1-2=3. (Done!) \\
 
 
 def test_markup_in_an_event_reaches_telegram_as_it_was_typed() -> None:
-    """C139: without `parse_mode` there is nothing to escape and nothing that a cut could break."""
+    """Without `parse_mode` there is nothing to escape and nothing that a cut could break."""
     sent = message(TELEGRAM, event(MARKUP))
     assert sent == {
         "chat_id": -1001234567890,
@@ -206,7 +209,6 @@ def test_a_type_with_underscores_at_its_edges_is_shown_by_discord_as_it_is() -> 
 
 
 def test_every_discord_message_allows_no_mention() -> None:
-    """C141."""
     pings = b'{"title":"@everyone","body":"@here <@&123456789012345678> <@123456789012345678> [](@everyone)"}'
     for claimed in (event(pings, "application/json"), event(pings), event(pings * 100), event(b"")):
         assert message(DISCORD, claimed)["allowed_mentions"] == {"parse": []}
