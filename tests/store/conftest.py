@@ -7,19 +7,38 @@ from collections.abc import AsyncIterator
 from itertools import count
 
 import pytest
+import pytest_asyncio
 
 from relay.store.database import Database
 from relay.store.health import Health
+from tests.store.reuse import read_rows, restore_rows, reuses_database, schema_size
 from tests.store.world import World, only
 from tests.support.database import Server
 
 _numbers = count(1)
 
 
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def module_database(shared_dsn: str) -> AsyncIterator[tuple[Database, dict[str, str]]]:
+    """A pool on the module's database, and the rows that the migrations put there."""
+    pool = await Database.connect(shared_dsn, name="relay-tests", size=8)
+    yield pool, await read_rows(pool)
+    await pool.close()
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def reused_database(module_database: tuple[Database, dict[str, str]]) -> AsyncIterator[Database]:
+    pool, rows = module_database
+    before = await schema_size(pool)
+    yield pool
+    await restore_rows(pool, rows)
+    assert await schema_size(pool) == before, "Mark a test that changes the schema with own_database."
+
+
 @pytest.fixture
-def world(database: Database) -> World:
-    """A migrated database and everything that the store does with it."""
-    return World.over(database)
+def world(request: pytest.FixtureRequest) -> World:
+    """A migrated database and everything that the store does with it. See `reuse.py` for the choice of database."""
+    return World.over(request.getfixturevalue("reused_database" if reuses_database(request.node) else "database"))
 
 
 @pytest.fixture

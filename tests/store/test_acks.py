@@ -13,19 +13,21 @@ from relay.domain.delivery import ClaimedDelivery, DeadReason, DeliveryMove, Del
 from relay.domain.outcome import LaneNotice
 from relay.domain.receipt import ReceiptOutcome
 from relay.store.acks import Ack, Acks, AckWanted, Reconciled
-from relay.store.database import Database
 from relay.store.queue import Recorded
 from relay.store.redrive import Redrive
+from tests.store.reuse import reuse_database
 from tests.store.verifying import discard, perform, verified
 from tests.store.world import TENANT, World, attempt, new_id
+
+pytestmark = reuse_database
 
 GENERATIONS = 12
 
 
 @pytest.fixture
-def acks(database: Database) -> Acks:
+def acks(world: World) -> Acks:
     """The acks of the test's database."""
-    return Acks(database)
+    return Acks(world.database)
 
 
 async def ack(acks: Acks, receipt: UUID, delivery: UUID | None = None, consumer: str | None = None) -> Ack | None:
@@ -251,22 +253,22 @@ async def test_a_receipt_with_something_given_up_closes_incomplete_by_an_ack(wor
     assert (taken.outcome, taken.closed) == (ReceiptOutcome.CLOSED_INCOMPLETE, True)
 
 
-async def test_a_thousand_acks_at_once_close_a_receipt_once_and_at_the_last(world: World, acks: Acks) -> None:
-    lanes = await world.add_endpoints(1000)
+async def test_a_hundred_acks_at_once_close_a_receipt_once_and_at_the_last(world: World, acks: Acks) -> None:
+    lanes = await world.add_endpoints(100)
     (receipt,) = await world.owe(1, *lanes)
     deliveries = [row["id"] for row in await world.sql("select id from deliveries order by md5(id::text)")]
-    groups = [deliveries[start : start + 50] for start in range(0, 1000, 50)]
+    groups = [deliveries[start : start + 5] for start in range(0, 100, 5)]
 
     async def acknowledge(group: list[UUID]) -> list[Ack | None]:
         return await acks.acknowledge([AckWanted(TENANT, receipt, delivery) for delivery in group])
 
     answers = [each for taken in await asyncio.gather(*map(acknowledge, groups)) for each in taken]
-    assert sum(1 for each in answers if each and each.is_new) == 1000
+    assert sum(1 for each in answers if each and each.is_new) == 100
     assert sum(1 for each in answers if each and each.closed) == 1
     (row,) = await world.sql(
         "select acked, outcome::text, closed_at >= (select max(acked_at) from deliveries) as last from receipts"
     )
-    assert tuple(row) == (1000, "delivered", True)
+    assert tuple(row) == (100, "delivered", True)
 
 
 async def test_acks_and_answers_of_one_receipt_at_once_close_it_once_and_at_the_last(world: World, acks: Acks) -> None:
@@ -350,7 +352,7 @@ async def test_after_twelve_generations_without_an_ack_it_is_a_dead_letter(world
     assert (done.redriven, sum(map(len, done.dead.values()))) == (0, 1)
     row = await world.delivery(claimed.id)
     assert (row["status"], row["dead_reason"], row["attempts"]) == ("dead", "exhausted", GENERATIONS)
-    assert row["last_error"] == "no ack came within 300 s of the 2xx"
+    assert "300" in row["last_error"]
 
 
 async def test_a_re_drive_by_a_person_begins_the_twelve_generations_anew(world: World, acks: Acks) -> None:

@@ -57,42 +57,42 @@ def test_an_address_of_several_hosts_is_one_address_for_each(address: str, hosts
     assert each_host(address) == hosts
 
 
-async def test_a_host_that_hangs_is_in_the_way_of_no_other(database_dsn: str, silent: str) -> None:
-    database = await Database.connect(among(database_dsn, silent, "-"), name="relay-tests", size=1, within=DEADLINE)
+async def test_a_host_that_hangs_is_in_the_way_of_no_other(shared_dsn: str, silent: str) -> None:
+    database = await Database.connect(among(shared_dsn, silent, "-"), name="relay-tests", size=1, within=DEADLINE)
     async with database.connection() as connection:
         assert await connection.fetchval("select 1") == 1
     await database.close()
 
 
-async def test_a_host_that_is_gone_is_in_the_way_of_no_other(database_dsn: str, tmp_path: Path) -> None:
-    connection = await connect(among(database_dsn, str(tmp_path), "-"))
+async def test_a_host_that_is_gone_is_in_the_way_of_no_other(shared_dsn: str, tmp_path: Path) -> None:
+    connection = await connect(among(shared_dsn, str(tmp_path), "-"))
     assert await connection.fetchval("select 1") == 1
     await connection.close()
 
 
-async def test_hosts_that_all_hang_are_given_up_in_time(database_dsn: str, silent: str) -> None:
+async def test_hosts_that_all_hang_are_given_up_in_time(shared_dsn: str, silent: str) -> None:
     with pytest.raises(TimeoutError):
-        await connect(among(database_dsn, silent, silent), timeout=0.5)
+        await connect(among(shared_dsn, silent, silent), timeout=0.1)
 
 
-async def test_a_connection_that_is_given_up_leaves_no_attempt_behind(database_dsn: str, silent: str) -> None:
+async def test_a_connection_that_is_given_up_leaves_no_attempt_behind(shared_dsn: str, silent: str) -> None:
     before = asyncio.all_tasks()
     with pytest.raises(TimeoutError):
-        async with asyncio.timeout(0.5):
-            await connect(among(database_dsn, silent, silent))
+        async with asyncio.timeout(0.1):
+            await connect(among(shared_dsn, silent, silent))
     assert asyncio.all_tasks() == before
 
 
 async def test_what_a_server_has_against_us_is_told_rather_than_that_another_is_gone(
-    database_dsn: str, tmp_path: Path
+    shared_dsn: str, tmp_path: Path
 ) -> None:
-    address = among(database_dsn, str(tmp_path), "-")
+    address = among(shared_dsn, str(tmp_path), "-")
     parts = urlsplit(address)
     wrong = urlunsplit(parts._replace(netloc=f"nobody:wrong@{parts.netloc.rpartition('@')[2]}"))
     with pytest.raises(LoginRefused):
         await Database.connect(wrong, name="relay-tests", size=1)
     with pytest.raises(StoreUnavailable):
-        await Database.connect(among(database_dsn, str(tmp_path), str(tmp_path)), name="relay-tests", size=1)
+        await Database.connect(among(shared_dsn, str(tmp_path), str(tmp_path)), name="relay-tests", size=1)
 
 
 async def test_of_servers_that_follow_one_another_the_one_that_writes_is_taken(
@@ -118,9 +118,9 @@ async def test_none_of_several_is_taken_if_none_writes(cluster: Cluster, cluster
         await connect(among(first.replace("&target_session_attrs=read-write", ""), "-", folder))
 
 
-async def test_a_connection_to_a_machine_that_is_gone_fails_by_itself(database_dsn: str) -> None:
+async def test_a_connection_to_a_machine_that_is_gone_fails_by_itself(shared_dsn: str) -> None:
     """Within 25 seconds, whatever is waited for on it; by the systems' defaults it would be two hours."""
-    async with Link(database_dsn) as link:
+    async with Link(shared_dsn) as link:
         connection = await connect(link.dsn)
         there = connection._transport.get_extra_info("socket")  # type: ignore[attr-defined] # as in the room itself
         assert there.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE) == 1

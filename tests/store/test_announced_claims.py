@@ -13,7 +13,10 @@ from relay.domain.outcome import DeferralReason, OutcomeClass
 from relay.store import statements
 from relay.store.database import Database
 from relay.store.queue import FIRST_LANE, UNBOUNDED, Allowance
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import WIDE, World, lanes_of, new_id
+
+pytestmark = reuse_database
 
 
 async def pending(world: World, *lanes: UUID) -> list[UUID]:
@@ -42,7 +45,7 @@ async def test_an_announcement_of_nothing_claims_nothing(world: World) -> None:
 
 
 async def test_what_is_announced_twice_is_claimed_once(world: World) -> None:
-    """C130: double-fed ids do not send twice, since the claim is PostgreSQL's."""
+    """Double-fed ids do not send twice, since the claim is PostgreSQL's."""
     (lane,) = await world.add_endpoints(1)
     await world.owe(3, lane)
     announced = await pending(world, lane)
@@ -60,7 +63,7 @@ async def test_a_lost_claim_is_not_left_over(world: World) -> None:
 
 
 async def test_a_delayed_delivery_is_not_claimed_because_it_was_announced(world: World) -> None:
-    """C126: whatever a broker still holds of it, what is delayed waits in PostgreSQL."""
+    """Whatever a broker still holds of it, what is delayed waits in PostgreSQL."""
     (lane,) = await world.add_endpoints(1)
     await world.owe(1, lane)
     announced = await pending(world, lane)
@@ -140,6 +143,7 @@ async def test_a_wait_behind_a_gate_is_on_record_when_what_was_announced_is_clai
     assert (len(claim.deliveries), [row[0] for row in classes]) == (1, [OutcomeClass.DEFERRED])
 
 
+@own_database
 async def test_what_somebody_else_has_locked_is_left_over(world: World, database: Database) -> None:
     lane, other = await world.add_endpoints(2)
     await world.owe(1, lane, other)
@@ -162,6 +166,7 @@ async def test_claims_by_ids_do_not_make_narrow_ones_miss_what_lies_before(world
     assert [each.id for each in claim.deliveries] == [first]
 
 
+@own_database
 async def test_a_claim_of_what_was_announced_looks_at_nothing_else(world: World) -> None:
     """However deep the lanes are."""
     (lane,) = await world.add_endpoints(1)

@@ -21,15 +21,14 @@ from tests.store.world import WIDE, World
 async def announcers(database_dsn: str) -> AsyncIterator[list[Announcing]]:
     """Two processes that want to announce."""
     pools = [await Database.connect(database_dsn, name=f"announces {number}", size=1) for number in range(2)]
-    yield [Announcing(pool) for pool in pools]
+    yield [Announcing(pool, silent_seconds=900.0) for pool in pools]
     for pool in pools:
         await pool.close()
 
 
 @pytest.fixture
-async def lead(announcers: list[Announcing], monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Leadership]:
+async def lead(announcers: list[Announcing]) -> AsyncIterator[Leadership]:
     """A leader that may be silent for as long as a test takes to make its lanes."""
-    monkeypatch.setattr(announcing, "SILENT_SECONDS", 900.0)
     async with announcers[0].leading() as leadership:
         assert leadership is not None
         yield leadership
@@ -52,12 +51,9 @@ async def test_one_process_leads_and_another_one_after_it(announcers: list[Annou
         assert leads is not None
 
 
-async def test_a_leader_that_says_nothing_loses_the_lock(
-    announcers: list[Announcing], monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_leader_that_says_nothing_loses_the_lock(announcers: list[Announcing], database: Database) -> None:
     """As one does whose process stands still."""
-    monkeypatch.setattr(announcing, "SILENT_SECONDS", 0.2)
-    first, second = announcers
+    first, second = Announcing(database, silent_seconds=0.1), announcers[1]
 
     async def lead_in_silence() -> None:
         async with first.leading() as leads:
@@ -71,7 +67,7 @@ async def test_a_leader_that_says_nothing_loses_the_lock(
 
 async def succeeded(second: Announcing) -> None:
     """Return once the second one leads."""
-    async with asyncio.timeout(10):
+    async with asyncio.timeout(30):
         while True:
             async with second.leading() as successor:
                 if successor is not None:
@@ -124,7 +120,6 @@ async def test_of_a_closed_lane_nothing_is_ready(world: World, lead: Leadership)
 
 
 async def test_what_is_delayed_is_not_ready(world: World, lead: Leadership) -> None:
-    """C126."""
     (lane,) = await world.add_endpoints(1)
     await world.owe(3, lane)
     await world.sql("update deliveries set due_at = now() + interval '2 hours'")

@@ -16,7 +16,10 @@ from relay.domain.endpoint import EndpointConfig
 from relay.store.database import Database
 from relay.store.faults import StoreRefused
 from relay.store.journal import AppendResult, Journal, StaleSnapshot, Versions
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import KEY_SECONDS, SOURCE, TENANT, World, event, named, new_id
+
+pytestmark = reuse_database
 
 EVERYTHING_WRITTEN = ("journal", "receipts", "deliveries", "idempotency_keys")
 
@@ -100,7 +103,7 @@ async def test_an_event_without_a_route_is_a_dead_letter_and_its_receipt_stays_o
 
 
 async def test_an_event_can_be_owed_to_five_thousand_endpoints(world: World) -> None:
-    """Case C120: event and fan-out are one transaction, however many they are."""
+    """Event and fan-out are one transaction, however many they are."""
     added = event(to=[new_id() for _ in range(5_000)])
     await world.append(added)
     first, last = ids.delivery_range(added.envelope.receipt_id)
@@ -232,6 +235,7 @@ async def append_groups(dsn: str, tenants: dict[str, int], groups: int) -> None:
         await database.close()
 
 
+@own_database
 async def test_numbers_have_no_gap_and_no_double_when_many_append_at_once(world: World, database_dsn: str) -> None:
     tenants = {TENANT: 6, "acct_b": 0, "acct_c": 15, "acct_d": 6}
     for tenant, partition in tenants.items():
@@ -283,7 +287,7 @@ async def test_numbers_are_in_the_order_of_the_commits(world: World) -> None:
 
 
 async def test_an_event_of_a_day_without_a_partition_is_kept_all_the_same(world: World) -> None:
-    """Cases C100 and C101: the default partition takes what no day takes."""
+    """The default partition takes what no day takes."""
     long_ago = event(receipt=new_id(unix_ms=1_000_000_000_000), payload=b"old")
     await world.append(long_ago)
     assert await world.value("select count(*) from journal_default") == 1

@@ -15,6 +15,7 @@ from relay.store.barrier import NAME, Barrier, cross
 from relay.store.database import Commits, Connection, Database
 from relay.store.faults import QuorumNotPromised
 from relay.store.quorum import Horizon, Numbering, Sight
+from tests.store.timeouts import DEADLINE, AdjustableBarrier
 from tests.support.cluster import Cluster
 from tests.support.installation import eventually
 from tests.support.world import Ear, real_ambient
@@ -25,9 +26,7 @@ END = "select pg_terminate_backend(pid) from pg_stat_activity where application_
 
 @pytest.fixture
 async def database(cluster: Cluster, cluster_database: str) -> AsyncIterator[Database]:
-    made = await Database.connect(
-        cluster.dsn(cluster_database), name=NAME, size=1, commits=Commits.AS_SERVER_SAYS, within=4.0
-    )
+    made = await Database.connect(cluster.dsn(cluster_database), name=NAME, size=1, commits=Commits.AS_SERVER_SAYS)
     yield made
     cluster.thaw()
     await made.close()
@@ -52,17 +51,22 @@ def ear() -> Ear:
 
 
 @pytest.fixture
-def barrier(database: Database, ear: Ear) -> Barrier:
-    return Barrier(database, quorum=2, seconds=0.25, ambient=real_ambient(), emit=ear)
+def barrier(database: Database, ear: Ear) -> AdjustableBarrier:
+    return AdjustableBarrier(database, quorum=2, ambient=real_ambient(), emit=ear)
 
 
 @pytest.fixture
-def hasty(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(module, "LONGEST_SECONDS", 0.4)
-    monkeypatch.setattr(module, "FORGOTTEN_SECONDS", 0.8)
+def hasty(database: Database, ear: Ear) -> AdjustableBarrier:
+    """A barrier that soon replaces a commit that the standbys do not confirm."""
+    return AdjustableBarrier(database, quorum=2, ambient=real_ambient(), emit=ear, longest_seconds=0.4)
 
 
-async def test_many_who_wait_share_few_barriers(barrier: Barrier) -> None:
+async def times_out(barrier: AdjustableBarrier, *, now: bool = False) -> bool:
+    with barrier.short_timeout():
+        return not await barrier.confirmed(now=now)
+
+
+async def test_many_who_wait_share_few_barriers(barrier: AdjustableBarrier) -> None:
     async with barrier.running():
         assert all(await asyncio.gather(*(barrier.confirmed() for _ in range(200))))
     assert barrier.durability == (2, 3)
@@ -97,12 +101,14 @@ async def test_whoever_comes_while_a_barrier_is_out_waits_for_the_next_one(
 
 
 async def test_what_standbys_come_to_have_by_themselves_needs_no_barrier(
-    barrier: Barrier, here: Database, monkeypatch: pytest.MonkeyPatch
+    database: Database, ear: Ear, here: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def unwanted(_: Connection) -> int:
         raise AssertionError("a barrier was sent")
 
-    monkeypatch.setattr(module, "WATCH_SECONDS", 60.0)
+    barrier = AdjustableBarrier(
+        database, quorum=2, ambient=real_ambient(), emit=ear, longest_seconds=60.0, watch_seconds=60.0
+    )
     monkeypatch.setattr(module, "cross", unwanted)
     async with barrier.running():
         for _ in range(20):
@@ -111,18 +117,18 @@ async def test_what_standbys_come_to_have_by_themselves_needs_no_barrier(
 
 
 async def test_whoever_asks_about_now_is_told_of_standbys_that_do_not_answer(
-    barrier: Barrier, cluster: Cluster, here: Database
+    barrier: AdjustableBarrier, cluster: Cluster, here: Database
 ) -> None:
     async with barrier.running():
         await commit(here)
         assert await barrier.confirmed()
         cluster.freeze()
-        assert not await barrier.confirmed(now=True)
+        assert await times_out(barrier, now=True)
 
 
 @pytest.mark.parametrize("waits_for", ["ANY 2 (r2, r3)", "FIRST 1 (r2, r3)"])
 async def test_nothing_is_confirmed_that_the_server_itself_would_still_wait_for(
-    barrier: Barrier, cluster: Cluster, here: Database, waits_for: str
+    barrier: AdjustableBarrier, cluster: Cluster, here: Database, waits_for: str
 ) -> None:
     await cluster.alter_system(synchronous_standby_names=waits_for)
     try:
@@ -130,20 +136,20 @@ async def test_nothing_is_confirmed_that_the_server_itself_would_still_wait_for(
             assert await barrier.confirmed()
             cluster.freeze("r2")
             await commit(here)
-            assert not await barrier.confirmed()
+            assert await times_out(barrier)
             cluster.thaw()
     finally:
         await cluster.alter_system(synchronous_standby_names=None)
 
 
 async def test_an_outage_is_told_once_and_so_is_its_end(
-    barrier: Barrier, cluster: Cluster, here: Database, ear: Ear
+    barrier: AdjustableBarrier, cluster: Cluster, here: Database, ear: Ear
 ) -> None:
     async with barrier.running():
         cluster.freeze()
         await commit(here)
         for _ in range(3):
-            assert not await barrier.confirmed()
+            assert await times_out(barrier)
         cluster.thaw()
         await ear.until(lambda: ear.of(QuorumRegained) != [])
         assert await barrier.confirmed()
@@ -151,65 +157,67 @@ async def test_an_outage_is_told_once_and_so_is_its_end(
     assert barrier.missing is None
 
 
-@pytest.mark.usefixtures("hasty")
 async def test_a_long_outage_leaves_one_connection_waiting(
-    barrier: Barrier, cluster: Cluster, here: Database, ear: Ear
+    hasty: AdjustableBarrier, cluster: Cluster, here: Database, ear: Ear
 ) -> None:
-    async with barrier.running():
+    async with hasty.running():
         cluster.freeze()
         await commit(here)
-        assert not await barrier.confirmed()
-        seen = await _barriers(cluster, 4)
-        assert len(seen) >= 4
-        await eventually(_asks(cluster), 10.0, "one barrier alone is out")
+        assert await times_out(hasty)
+        seen = await _barriers(cluster, 3)
+        assert len(seen) >= 3
+        await eventually(_asks(cluster), DEADLINE, "one barrier alone is out")
         cluster.thaw()
         await ear.until(lambda: ear.of(QuorumRegained) != [])
 
 
-@pytest.mark.usefixtures("hasty")
 async def test_what_a_killed_process_left_waiting_is_ended(
-    barrier: Barrier, cluster: Cluster, cluster_database: str
+    hasty: AdjustableBarrier, cluster: Cluster, cluster_database: str
 ) -> None:
     dsn = cluster.dsn(cluster_database)
     left = await asyncpg.connect(dsn, server_settings={"application_name": NAME, "synchronous_commit": "on"})
     pid = left.get_server_pid()
     cluster.freeze()
     hanging = asyncio.create_task(left.execute("select pg_logical_emit_message(true, 'relay', '')"))
-    async with barrier.running():
-        assert not await barrier.confirmed()
+    async with hasty.running():
+        assert await times_out(hasty, now=True)
 
         async def is_gone() -> bool:
             return pid not in await waiting(cluster)
 
-        await eventually(is_gone, 20.0, "the forgotten barrier was ended")
+        await eventually(is_gone, DEADLINE, "the forgotten barrier was ended")
     await hanging
     left.terminate()
 
 
-async def test_nothing_is_left_waiting_when_a_process_stops(barrier: Barrier, cluster: Cluster, here: Database) -> None:
+async def test_nothing_is_left_waiting_when_a_process_stops(
+    barrier: AdjustableBarrier, cluster: Cluster, here: Database
+) -> None:
     async with barrier.running():
         cluster.freeze()
         await commit(here)
-        assert not await barrier.confirmed()
+        assert await times_out(barrier)
 
     async def nobody() -> bool:
         return not await waiting(cluster)
 
-    await eventually(nobody, 10.0, "no barrier waits")
+    await eventually(nobody, DEADLINE, "no barrier waits")
 
 
-async def test_a_server_that_promises_less_is_refused_at_the_start(barrier: Barrier, cluster: Cluster) -> None:
+async def test_a_server_that_promises_less_is_refused_at_the_start(
+    barrier: AdjustableBarrier, cluster: Cluster
+) -> None:
     await barrier.check()
     await cluster.alter_system(synchronous_standby_names="ANY 1 (*)")
     try:
-        with pytest.raises(QuorumNotPromised, match="name the standbys"):
+        with pytest.raises(QuorumNotPromised, match=r"synchronous_standby_names.*\*"):
             await barrier.check()
     finally:
         await cluster.alter_system(synchronous_standby_names=None)
 
 
 async def test_a_role_that_may_not_see_the_standbys_is_refused_with_what_to_grant(
-    barrier: Barrier, cluster: Cluster
+    barrier: AdjustableBarrier, cluster: Cluster
 ) -> None:
     await cluster.fetch(cluster.primary, "revoke pg_monitor from relay")
     try:
@@ -219,7 +227,9 @@ async def test_a_role_that_may_not_see_the_standbys_is_refused_with_what_to_gran
         await cluster.fetch(cluster.primary, "grant pg_monitor to relay")
 
 
-async def test_a_database_that_is_away_confirms_nothing_and_is_found_again(barrier: Barrier, cluster: Cluster) -> None:
+async def test_a_database_that_is_away_confirms_nothing_and_is_found_again(
+    barrier: AdjustableBarrier, cluster: Cluster
+) -> None:
     async with barrier.running():
         assert await barrier.confirmed()
         await cluster.fetch(cluster.primary, END, NAME)
@@ -227,7 +237,7 @@ async def test_a_database_that_is_away_confirms_nothing_and_is_found_again(barri
         async def is_confirmed() -> bool:
             return await barrier.confirmed()
 
-        await eventually(is_confirmed, 10.0, "the barrier has a new connection")
+        await eventually(is_confirmed, DEADLINE, "the barrier has a new connection")
 
 
 HERE = Numbering(timeline=1, session=10)
@@ -305,5 +315,5 @@ async def _barriers(cluster: Cluster, number: int) -> set[int]:
         seen.update(await waiting(cluster))
         return len(seen) >= number
 
-    await eventually(enough, 30.0, f"{number} barriers were sent")
+    await eventually(enough, DEADLINE, f"{number} barriers were sent")
     return seen

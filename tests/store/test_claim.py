@@ -15,7 +15,10 @@ from relay.domain.endpoint import EndpointConfig, EndpointState
 from relay.domain.secret import Secret
 from relay.store.database import Commits, Database
 from relay.store.queue import FIRST_LANE, Claim
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import TENANT, World, allowed, attempt, event, lanes_of, new_id
+
+pytestmark = reuse_database
 
 
 async def test_a_claim_hands_out_the_whole_envelope(world: World) -> None:
@@ -191,6 +194,7 @@ async def claim_all(dsn: str, start: asyncio.Event, everyone_is_done: list[int],
     return claimed
 
 
+@own_database
 async def test_nothing_is_claimed_twice_however_many_claim_at_once(world: World, database_dsn: str) -> None:
     lanes = await world.add_endpoints(10)
     await world.owe(60, *lanes)
@@ -236,24 +240,26 @@ async def test_the_next_due_time_is_none_where_nothing_is_pending(world: World) 
     assert await world.queue.seconds_to_next_due() is None
 
 
-async def test_the_next_due_time_is_the_earliest_of_the_open_lanes(world: World) -> None:
-    lanes = await world.add_endpoints(4)
+@own_database
+async def test_the_next_due_time_is_the_earliest_of_the_open_lanes(still: World) -> None:
+    lanes = await still.add_endpoints(4)
     for lane, due_in in zip(lanes, (30.0, 20.0, 10.0, 40.0), strict=True):
-        await world.owe(2, lane)
+        await still.owe(2, lane)
         due = "update deliveries set due_at = now() + $2 * interval '1 second' where endpoint_id = $1"
-        await world.sql(due, lane, due_in)
-    await world.endpoints.set_state(TENANT, lanes[2], EndpointState.PAUSED)
-    seconds = await world.queue.seconds_to_next_due()
+        await still.sql(due, lane, due_in)
+    await still.endpoints.set_state(TENANT, lanes[2], EndpointState.PAUSED)
+    seconds = await still.queue.seconds_to_next_due()
     assert seconds is not None
     assert 15 < seconds <= 20
 
 
-async def test_a_held_lane_is_due_when_its_hold_is_over(world: World) -> None:
+@own_database
+async def test_a_held_lane_is_due_when_its_hold_is_over(still: World) -> None:
     """Else a claimer would ask again and again for what it may not have."""
-    (lane,) = await world.add_endpoints(1)
-    await world.owe(1, lane)
-    await world.sql("update endpoint_state set held_until = now() + interval '30 seconds'")
-    seconds = await world.queue.seconds_to_next_due()
+    (lane,) = await still.add_endpoints(1)
+    await still.owe(1, lane)
+    await still.sql("update endpoint_state set held_until = now() + interval '30 seconds'")
+    seconds = await still.queue.seconds_to_next_due()
     assert seconds is not None
     assert 25 < seconds <= 30
 

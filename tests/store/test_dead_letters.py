@@ -12,10 +12,12 @@ import pytest
 
 from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.domain.endpoint import EndpointConfig
-from relay.store import dead_letters as module
 from relay.store.dead_letters import DEAD_NEWEST, DeadLetter, DeadLetters, DeadPlace
 from relay.store.filters import DeadLetterFilter, UnknownConsumer
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import TENANT, World, attempt, event, new_id, of_type
+
+pytestmark = reuse_database
 
 OTHER = "acct_other"
 TYPES = ("invoice.paid", "invoice.paid.late", "user.added", "invoice")
@@ -125,6 +127,7 @@ def ids_of(shown: list[DeadLetter]) -> list[UUID]:
     return [each.place.id for each in shown]
 
 
+@own_database
 @each_filter
 async def test_the_list_read_in_pages_has_every_dead_letter_once_and_newest_first(
     world: World, letters: DeadLetters, thousand: None, wanted: DeadLetterFilter
@@ -132,6 +135,7 @@ async def test_the_list_read_in_pages_has_every_dead_letter_once_and_newest_firs
     assert ids_of(await read(letters, wanted)) == await expected(world, wanted) != []
 
 
+@own_database
 @each_filter
 async def test_what_is_there_throughout_is_shown_once_while_letters_come_and_go(
     world: World, letters: DeadLetters, thousand: None, wanted: DeadLetterFilter
@@ -252,6 +256,7 @@ async def test_a_receipt_that_no_endpoint_wanted_is_its_own_dead_letter(world: W
     assert await read(letters, DeadLetterFilter(receipt=added.envelope.receipt_id, reason=DeadReason.REFUSED)) == []
 
 
+@own_database
 async def test_the_groups_count_what_the_list_has(world: World, letters: DeadLetters, thousand: None) -> None:
     groups = (await letters.groups(TENANT, limit=100)).groups
     listed = Counter((each.consumer, each.reason) for each in await read(letters, DeadLetterFilter(), limit=100))
@@ -272,19 +277,15 @@ async def test_a_group_spans_from_its_oldest_to_its_newest(world: World, letters
     assert sorted({each.oldest_at for each in groups}) == [datetime(2026, 1, 1, tzinfo=UTC), newest]
 
 
-async def test_of_very_many_dead_letters_not_all_are_counted(
-    world: World, letters: DeadLetters, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(module, "MOST_COUNTED_OF_A_GROUP", 3)
+async def test_of_very_many_dead_letters_not_all_are_counted(world: World) -> None:
+    letters = DeadLetters(world.database, most_of_a_group=3)
     await add_dead_letters(world, 100)
     groups = (await letters.groups(TENANT, limit=100)).groups
     assert {(each.count, each.more) for each in groups} == {(3, True)}
 
 
-async def test_a_page_of_groups_counts_no_more_than_one_with_few(
-    world: World, letters: DeadLetters, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(module, "MOST_COUNTED", 12)
+async def test_a_page_of_groups_counts_no_more_than_one_with_few(world: World) -> None:
+    letters = DeadLetters(world.database, most_counted=12)
     await add_dead_letters(world, 100)
     of_endpoints = [each for each in (await letters.groups(TENANT, limit=100)).groups if each.endpoint_id]
     assert {(each.count, each.more) for each in of_endpoints} == {(2, True)}

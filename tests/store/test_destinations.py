@@ -10,7 +10,10 @@ from relay.domain.endpoint import AckMode, Destination, EndpointConfig, Signatur
 from relay.domain.secret import Secret
 from relay.store.endpoints import Destinations
 from relay.store.vault import Vault, VaultLocked, new_key
+from tests.store.reuse import reuse_database
 from tests.store.world import TENANT, World, new_id
+
+pytestmark = reuse_database
 
 CONFIG = EndpointConfig(name="ledger", url="http://127.0.0.1/hook")
 

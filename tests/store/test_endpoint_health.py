@@ -13,8 +13,11 @@ from relay.domain.outcome import OutcomeClass
 from relay.store import statements
 from relay.store.endpoint_health import MOST_IN_DETAIL, MOST_IN_LIST, EndpointsHealth
 from relay.store.redrive import Redrives
+from tests.store.reuse import own_database, reuse_database
 from tests.store.test_redrive import redrive_receipt
 from tests.store.world import TENANT, World, attempt
+
+pytestmark = reuse_database
 
 MANY = MOST_IN_DETAIL + 10
 
@@ -98,6 +101,7 @@ async def test_waits_at_a_gate_take_no_room_from_the_attempts_of_the_list(world:
     assert [each.outcome_class for each in listed.attempts] == [OutcomeClass.SUCCESS] * MOST_IN_LIST
 
 
+@own_database
 async def test_attempts_are_not_looked_for_in_days_to_come(world: World) -> None:
     """There are partitions for two weeks of them: to look into each cost a page of endpoints five times as much."""
     endpoints = await world.add_endpoints(1)

@@ -12,7 +12,10 @@ import pytest
 from relay.domain.endpoint import AckMode, EndpointConfig, EndpointState, SignatureProfile
 from relay.domain.secret import Secret
 from relay.store.faults import NameTaken, StoreRefused
+from tests.store.reuse import reuse_database
 from tests.store.world import TENANT, World, new_id
+
+pytestmark = reuse_database
 
 OTHER = "acct_other"
 FULL = EndpointConfig(

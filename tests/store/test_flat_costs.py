@@ -29,6 +29,8 @@ from tests.store.world import TENANT, World, attempt, event, named, new_id, only
 from tests.support import past
 from tests.support.database import TEMPLATE, Server
 
+pytestmark = pytest.mark.slow
+
 BATCH = 300
 PAGE = 50
 DAYS = 28

@@ -13,9 +13,12 @@ from relay.domain.secret import Secret
 from relay.store.database import Database
 from relay.store.reencryption import Reencryption, Sealed
 from relay.store.retention import Retention
+from tests.store.reuse import own_database, reuse_database
 from tests.store.verifying import verified
 from tests.store.world import TENANT, World, attempt, new_id, only
 from tests.support.administration import Administration
+
+pytestmark = reuse_database
 
 GRACE = 3600.0
 
@@ -124,6 +127,7 @@ async def test_what_is_claimed_for_an_endpoint_whose_secret_is_gone_finds_no_des
     assert await world.destinations.read([endpoint]) == {}
 
 
+@own_database
 async def test_the_secrets_of_a_removed_source_go_and_the_one_in_force_of_another_stays(
     database: Database, world: World
 ) -> None:

@@ -20,7 +20,10 @@ from relay.store.database import Database
 from relay.store.endpoints import Destinations
 from relay.store.health import Health
 from relay.store.queue import FIRST_LANE, UNBOUNDED, Allowance, Gates, LaneMove, Queue
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import GONE, TENANT, WIDE, World, allowed, attempt, held, lanes_of, new_id
+
+pytestmark = reuse_database
 
 FAILED = LaneNotice(answered=False)
 ANSWERED = LaneNotice(answered=True)
@@ -74,6 +77,7 @@ async def deferrals(world: World) -> list[tuple[str, int]]:
 # The bucket.
 
 
+@own_database
 async def test_a_lane_gives_its_burst_at_once_and_then_waits_for_its_rate(still: World) -> None:
     await lane_of(still, rate=5, burst=5, owed=50)
     assert len((await still.claim()).deliveries) == 5
@@ -84,6 +88,7 @@ async def test_a_lane_gives_its_burst_at_once_and_then_waits_for_its_rate(still:
     assert len((await still.claim()).deliveries) == 5
 
 
+@own_database
 async def test_a_bucket_is_empty_for_everybody_who_claims(world: World, database_dsn: str) -> None:
     await lane_of(world, rate=0.001, burst=7, owed=100)
     workers = [await Database.connect(database_dsn, name=f"worker-{n}", size=1) for n in range(4)]
@@ -102,6 +107,7 @@ async def test_what_is_handed_back_at_once_gives_its_tokens_back(world: World) -
     assert len((await world.claim()).deliveries) == 3
 
 
+@own_database
 async def test_what_is_handed_back_after_the_bucket_was_refilled_gives_nothing_back(still: World) -> None:
     await lane_of(still, rate=5, burst=5, owed=50)
     claimed = (await still.claim()).deliveries
@@ -136,6 +142,7 @@ async def test_the_databases_bucket_does_the_sums_of_the_domains(world: World) -
         assert available == pytest.approx(bucket.available(now), abs=2e-6 * bucket.rate + 1e-9)
 
 
+@own_database
 async def test_a_database_clock_that_was_set_back_closes_no_lane(still: World) -> None:
     await lane_of(still, rate=5, burst=5, owed=50)
     await still.claim()
@@ -147,6 +154,7 @@ async def test_a_database_clock_that_was_set_back_closes_no_lane(still: World) -
     assert len((await still.claim()).deliveries) == 5
 
 
+@own_database
 async def test_an_empty_bucket_is_waited_for_exactly(still: World) -> None:
     await lane_of(still, rate=0.5, burst=3, owed=10)
     await still.claim()
@@ -172,6 +180,7 @@ async def test_an_answer_ends_the_row_of_failures(world: World) -> None:
     assert await fail(world, *claimed[5:9]) == ()
 
 
+@own_database
 async def test_failures_of_several_processes_count_together(world: World, database_dsn: str) -> None:
     await lane_of(world, owed=20)
     claimed = (await world.claim(batch=5)).deliveries
@@ -212,6 +221,7 @@ async def test_sends_that_began_before_the_breaker_opened_have_no_say(world: Wor
     assert await breaker(world) == ("open", 0, 1)
 
 
+@own_database
 async def test_after_the_cooldown_one_delivery_probes_whoever_asks(world: World, database_dsn: str) -> None:
     await opened(world)
     await ago(world, 15.0)
@@ -236,8 +246,9 @@ async def test_an_answered_probe_opens_the_lane(world: World) -> None:
     assert len((await world.claim()).deliveries) == 20
 
 
+@own_database
 async def test_a_dead_lane_gets_one_probe_per_cooldown_and_they_double(still: World) -> None:
-    """C78: five windows, five probes, each of another delivery."""
+    """Five windows, five probes, each of another delivery."""
     await opened(still, owed=30)
     probes = []
     for number, cooldown in enumerate((30.0, 60.0, 120.0, 240.0, 300.0, 300.0), start=2):
@@ -263,6 +274,7 @@ async def test_while_half_open_only_the_probe_counts(world: World) -> None:
     assert (await breaker(world))[0] == "half_open"
 
 
+@own_database
 async def test_a_probe_that_never_reports_is_replaced_after_its_deadline(still: World) -> None:
     await opened(still)
     await ago(still, 30.0)
@@ -277,6 +289,7 @@ async def test_a_probe_that_never_reports_is_replaced_after_its_deadline(still: 
     assert await breaker(still) == ("closed", 0, 0)
 
 
+@own_database
 async def test_a_probe_has_as_long_as_its_endpoint_allows(still: World) -> None:
     await opened(still)
     await still.sql("update endpoints set timeout_seconds = 40")
@@ -317,12 +330,13 @@ async def test_without_a_breaker_nothing_is_counted_and_nothing_closes(world: Wo
     assert await breaker(world) == ("open", 0, 1)
 
 
-async def test_a_cooling_lane_is_waited_for_and_a_probe_looked_after_soon(world: World) -> None:
-    await opened(world)
-    cooling = await world.queue.seconds_to_next_due()
-    await ago(world, 30.0)
-    await world.claim()
-    probing = await world.queue.seconds_to_next_due()
+@own_database
+async def test_a_cooling_lane_is_waited_for_and_a_probe_looked_after_soon(still: World) -> None:
+    await opened(still)
+    cooling = await still.queue.seconds_to_next_due()
+    await ago(still, 30.0)
+    await still.claim()
+    probing = await still.queue.seconds_to_next_due()
     assert cooling is not None
     assert probing is not None
     assert 25.0 < cooling <= 30.0
@@ -405,6 +419,7 @@ async def test_a_lane_found_closed_is_told_once_for_each_closing(world: World) -
     assert [[gate for _, gate in each] for each in told] == [[DeferralReason.BREAKER], [], []]
 
 
+@own_database
 @pytest.mark.parametrize(
     ("reason", "close", "reopen"),
     [
@@ -433,6 +448,7 @@ async def test_what_waited_behind_a_gate_is_told_by_which_and_how_long_and_keeps
     assert await still.value("select attempt from delivery_attempts") == 0
 
 
+@own_database
 async def test_what_a_pause_kept_waiting_is_told_when_a_person_resumes_it(still: World) -> None:
     lane = await lane_of(still, owed=3)
     await still.endpoints.set_state(TENANT, lane, EndpointState.PAUSED)
@@ -444,6 +460,7 @@ async def test_what_a_pause_kept_waiting_is_told_when_a_person_resumes_it(still:
     assert (reason, length // 1000) == ("paused", 5)
 
 
+@own_database
 async def test_when_another_gate_takes_over_both_are_told(still: World) -> None:
     lane = await lane_of(still, owed=3)
     await still.endpoints.set_state(TENANT, lane, EndpointState.PAUSED)
@@ -471,6 +488,7 @@ async def test_what_came_after_the_gate_had_opened_was_not_kept_waiting(world: W
     assert await deferrals(world) == []
 
 
+@own_database
 async def test_a_lane_that_is_full_here_is_told_of_only_when_it_is_stuck(still: World) -> None:
     lane = await lane_of(still, owed=3)
     full = allowed({lane: UNBOUNDED})
@@ -485,6 +503,7 @@ async def test_a_lane_that_is_full_here_is_told_of_only_when_it_is_stuck(still: 
     assert (reason, length // 1000) == ("endpoint_concurrency", 2)
 
 
+@own_database
 async def test_a_lane_from_which_somebody_is_just_claiming_is_passed_over_and_worth_asking_again(
     world: World, database_dsn: str
 ) -> None:
@@ -513,6 +532,7 @@ async def test_a_429_holds_every_lane_with_the_same_credential_and_no_other(worl
     assert stranger not in {row[0] for row in rows}
 
 
+@own_database
 async def test_a_lane_that_waits_behind_a_gate_is_late_only_once_it_is_open(still: World) -> None:
     await opened(still)
     await ago(still, 20.0)
@@ -543,6 +563,7 @@ async def test_what_waits_for_the_outcome_of_a_probe_is_not_late(world: World) -
     assert (await breaker(world))[0] == "half_open"
 
 
+@own_database
 async def test_what_a_breaker_kept_waiting_is_not_late_when_it_has_recovered(still: World) -> None:
     await opened(still)
     await ago(still, 30.0)
@@ -557,18 +578,19 @@ async def lateness(world: World) -> float | None:
     return (await Health(world.database).look_for_late()).late
 
 
-async def test_an_endpoint_tells_which_gate_is_closed_and_when_it_opens(world: World) -> None:
-    lane = await opened(world)
-    endpoint = await world.endpoints.get(TENANT, lane)
+@own_database
+async def test_an_endpoint_tells_which_gate_is_closed_and_when_it_opens(still: World) -> None:
+    lane = await opened(still)
+    endpoint = await still.endpoints.get(TENANT, lane)
     assert endpoint is not None
     assert endpoint.closed_by == DeferralReason.BREAKER
     assert endpoint.opens_at is not None
-    assert 25.0 < await world.value("select extract(epoch from $1 - now())::float", endpoint.opens_at) <= 30.0
-    paused = await world.endpoints.set_state(TENANT, lane, EndpointState.PAUSED)
+    assert 25.0 < await still.value("select extract(epoch from $1 - now())::float", endpoint.opens_at) <= 30.0
+    paused = await still.endpoints.set_state(TENANT, lane, EndpointState.PAUSED)
     assert paused is not None
     assert (paused.closed_by, paused.opens_at) == (DeferralReason.PAUSED, None)
-    await ago(world, 31.0)
-    resumed = await world.endpoints.set_state(TENANT, lane, EndpointState.ACTIVE)
+    await ago(still, 31.0)
+    resumed = await still.endpoints.set_state(TENANT, lane, EndpointState.ACTIVE)
     assert resumed is not None
     assert (resumed.closed_by, resumed.opens_at) == (None, None)
 
@@ -585,6 +607,7 @@ async def test_what_waits_behind_a_full_lane_is_told_so_and_is_not_late(world: W
     assert await lateness(world) is None
 
 
+@own_database
 async def test_a_lane_that_was_full_and_has_nothing_under_way_is_late_from_then_on(still: World) -> None:
     lane = await still.add_endpoint(replace(WIDE, name="narrow", max_in_flight=2))
     await still.owe(5, lane)

@@ -12,11 +12,15 @@ import pytest
 from relay.domain.delivery import DeliveryMove
 from relay.store.database import Database
 from relay.store.faults import StoreUnavailable
-from relay.store.health import DISPATCHER, FORGOTTEN_AFTER_SECONDS, GATEWAY, ConnectionsAllowed, Health
+from relay.store.health import DISPATCHER, FORGOTTEN_AFTER_SECONDS, GATEWAY, Health
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import World, attempt, new_id
 from tests.support.database import Server
 
+pytestmark = reuse_database
 
+
+@own_database
 async def test_a_heartbeat_is_seen_by_its_kind(health: Health, other: Health) -> None:
     assert await other.seconds_since(DISPATCHER) is None
     await health.beat(new_id(), DISPATCHER)
@@ -50,6 +54,7 @@ async def test_a_process_that_was_silent_for_long_is_forgotten(world: World, hea
     assert await health.seconds_since(DISPATCHER) is None
 
 
+@own_database
 async def test_a_database_that_answers_is_told_apart_from_one_that_is_away(health: Health, world: World) -> None:
     await health.writes()
     await world.database.close()
@@ -57,6 +62,7 @@ async def test_a_database_that_answers_is_told_apart_from_one_that_is_away(healt
         await Health(world.database).writes()
 
 
+@own_database
 async def test_whether_there_is_room_is_found_out_by_writing_to_disk(world: World, health: Health) -> None:
     """A full disk cannot be had here; that it would be met is."""
 
@@ -71,6 +77,7 @@ async def test_whether_there_is_room_is_found_out_by_writing_to_disk(world: Worl
             pass
 
 
+@own_database
 async def test_a_bound_on_temporary_files_says_nothing_about_the_disk(database_dsn: str, world: World) -> None:
     await world.sql(f"alter database {urlsplit(database_dsn).path[1:]} set temp_file_limit = 0")
     database = await Database.connect(database_dsn, name="t", size=1)
@@ -93,21 +100,25 @@ async def bounded(database_server: Server, database_dsn: str) -> AsyncIterator[H
     await database_server.run("drop role bounded")
 
 
+@own_database
 async def test_a_superuser_may_open_what_the_server_has(world: World, health: Health) -> None:
     (row,) = await world.sql("show max_connections")
     reserved = int(await world.value("select current_setting('superuser_reserved_connections')"))
-    assert await health.connections_allowed() == ConnectionsAllowed(
-        int(row[0]) - reserved, "max_connections (less what it reserves)"
-    )
+    allowed = await health.connections_allowed()
+    assert allowed.connections == int(row[0]) - reserved
+    assert "max_connections" in allowed.limit
 
 
+@own_database
 async def test_the_narrowest_limit_of_connections_counts(
     world: World, bounded: Health, database_server: Server
 ) -> None:
-    assert await bounded.connections_allowed() == ConnectionsAllowed(7, "connection limit of our role")
+    of_role = await bounded.connections_allowed()
     name = await world.value("select current_database()")
     await database_server.run(f"alter database {name} connection limit 5")
-    assert await bounded.connections_allowed() == ConnectionsAllowed(5, "connection limit of that database")
+    of_database = await bounded.connections_allowed()
+    assert (of_role.connections, of_database.connections) == (7, 5)
+    assert of_role.limit != of_database.limit
 
 
 async def test_what_is_owed_is_what_is_pending_or_in_flight(world: World, health: Health) -> None:

@@ -17,7 +17,10 @@ from relay.store import filters
 from relay.store.filters import ReceiptFilter, UnknownConsumer
 from relay.store.history import MOST_DELIVERIES, NEWEST, History
 from relay.store.pages import Page, walk
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import TENANT, World, attempt, event, new_id, of_event, of_type
+
+pytestmark = reuse_database
 
 OTHER = "acct_other"
 TYPES = ("invoice.paid", "invoice.paid.late", "user.added", "invoice")
@@ -94,6 +97,7 @@ async def expected(world: World, wanted: ReceiptFilter, tenant: str = TENANT) ->
     return [row[0] for row in rows]
 
 
+@own_database
 @each_filter
 async def test_a_list_read_in_pages_has_every_receipt_once_and_newest_first(
     world: World, history: History, thousand: list[UUID], wanted: ReceiptFilter
@@ -101,6 +105,7 @@ async def test_a_list_read_in_pages_has_every_receipt_once_and_newest_first(
     assert await read_receipts(history, wanted) == await expected(world, wanted) != []
 
 
+@own_database
 @each_filter
 async def test_what_is_there_throughout_is_shown_once_while_rows_come_and_change(
     world: World, history: History, thousand: list[UUID], wanted: ReceiptFilter
@@ -180,17 +185,14 @@ async def test_since_includes_its_millisecond_and_until_does_not(world: World, h
     assert await read_receipts(history, replace(wanted, until=since)) == []
 
 
-async def test_a_name_that_many_had_stands_for_the_living_one_and_those_removed_last(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(filters, "MOST_OF_A_NAME", 2)
+async def test_a_name_that_many_had_stands_for_the_living_one_and_those_removed_last(world: World) -> None:
     lanes = []
     for last in (False, False, True):
         lanes.append(await world.add_endpoint(EndpointConfig(name="ledger", url="http://h/")))
         if not last:
             await world.endpoints.remove(TENANT, lanes[-1])
     async with world.database.connection() as connection:
-        assert await filters.endpoints_of(connection, TENANT, "ledger") == [lanes[2], lanes[1]]
+        assert await filters.endpoints_of(connection, TENANT, "ledger", most=2) == [lanes[2], lanes[1]]
 
 
 async def test_a_removed_endpoints_name_still_finds_what_it_was_owed(world: World, history: History) -> None:
@@ -209,6 +211,7 @@ async def test_a_name_that_no_endpoint_ever_had_is_refused(world: World, history
         await history.receipts(TENANT, ReceiptFilter(consumer="theirs"), limit=5)
 
 
+@own_database
 @each_filter
 async def test_another_tenants_receipts_never_appear(
     world: World, history: History, thousand: list[UUID], wanted: ReceiptFilter
@@ -260,6 +263,7 @@ async def test_a_receipt_in_a_list_shows_its_first_deliveries_and_how_many_it_ha
     assert replace(whole, deliveries=whole.deliveries[:MOST_DELIVERIES]) == shown
 
 
+@own_database
 async def test_a_list_shows_a_receipt_as_it_is_shown_alone(
     world: World, history: History, thousand: list[UUID]
 ) -> None:
@@ -267,6 +271,7 @@ async def test_a_list_shows_a_receipt_as_it_is_shown_alone(
     assert list(page.items) == [await world.receipts.get(TENANT, each.id) for each in page.items]
 
 
+@own_database
 async def test_a_page_that_looked_at_enough_is_short_and_tells_where_to_go_on() -> None:
     """Of a hundred thousand rows the last one is wanted."""
     asked: list[tuple[int, int]] = []

@@ -11,8 +11,12 @@ import asyncpg
 import pytest
 
 from relay.store.database import Database
+from relay.store.faults import StoreRefused
 from relay.store.journal import Appended, AppendResult, Journal
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import KEY_SECONDS, World, event, named, new_id, only
+
+pytestmark = reuse_database
 
 RESULTS = AppendResult
 
@@ -94,7 +98,7 @@ async def test_a_key_lives_as_long_as_the_journal_is_told(world: World) -> None:
 
 
 async def test_a_key_dedupes_over_midnight(world: World) -> None:
-    """Case C60: the key's event lies in yesterday's partition and the repeat would lie in today's."""
+    """The key's event lies in yesterday's partition and the repeat would lie in today's."""
     day_ms = 86_400_000
     now_ms = new_id().int >> 80
     await world.append(event(key=named("k"), receipt=new_id(unix_ms=now_ms - day_ms)))
@@ -141,7 +145,7 @@ async def test_the_same_receipt_sent_again_under_its_key_is_a_replay(world: Worl
 async def test_a_failed_append_does_not_keep_its_keys(world: World) -> None:
     broken = event(key=named("k2"))
     broken = replace(broken, envelope=broken.envelope._replace(type="nul\x00inside"))
-    with pytest.raises(Exception, match="refused"):
+    with pytest.raises(StoreRefused):
         await world.append(event(key=named("k1")), broken)
     assert results(await world.append(event(key=named("k1")), event(key=named("k2")))) == [RESULTS.APPENDED] * 2
 
@@ -172,6 +176,7 @@ async def appender(dsn: str, keys: list[str], groups: int) -> list[Appended]:
     return answers
 
 
+@own_database
 async def test_groups_that_name_the_same_keys_in_different_orders_do_not_deadlock(
     world: World, database_dsn: str
 ) -> None:
@@ -185,6 +190,7 @@ async def test_groups_that_name_the_same_keys_in_different_orders_do_not_deadloc
     assert await world.value(deadlocks) == 0
 
 
+@own_database
 async def test_a_key_that_was_found_taken_cannot_be_pruned_before_its_answer_is_read(world: World) -> None:
     """The append of a replay locks the key's row although it changes nothing of it."""
     await world.append(event(key=named("k")))

@@ -13,7 +13,6 @@ import pytest
 from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.domain.endpoint import EndpointConfig, EndpointState
 from relay.domain.housekeeping import DayTable, QueueMeasured
-from relay.store import health as health_module
 from relay.store import statements
 from relay.store.health import Health
 from relay.store.queue import FIRST_LANE
@@ -198,7 +197,6 @@ async def test_events_in_the_default_partition_are_counted(world: World, health:
 
 
 async def test_a_lease_that_has_run_out_is_counted_until_it_is_taken_back(world: World, health: Health) -> None:
-    """Case C110's gauge."""
     await world.owe(3, await world.add_endpoint())
     await world.claim(batch=3)
     assert (await measure(health)).leases_expired == 0
@@ -247,17 +245,14 @@ async def test_the_oldest_event_that_is_owed_is_found_among_so_many_in_flight(wo
     assert measured.oldest_open_receipt_age == pytest.approx(77.0, abs=20.0)
 
 
-async def test_lateness_is_looked_for_a_bounded_number_of_lanes_at_a_time(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_lateness_is_looked_for_a_bounded_number_of_lanes_at_a_time(world: World) -> None:
     """The latest delivery is in the third lane of five, the second lane is closed."""
-    monkeypatch.setattr(health_module, "LANES_AT_ONCE", 2)
     lanes = await world.add_endpoints(5)
     await world.owe(1, *lanes)
     await world.sql("update deliveries set due_at = now() - interval '50 seconds' where endpoint_id = $1", lanes[2])
     await world.sql("update deliveries set due_at = now() - interval '90 seconds' where endpoint_id = $1", lanes[1])
     await world.endpoints.set_state(TENANT, lanes[1], EndpointState.PAUSED)
-    health = Health(world.database)
+    health = Health(world.database, lanes_at_once=2)
 
     first = await health.look_for_late()
     assert first.go_on_behind == lanes[1]

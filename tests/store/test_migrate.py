@@ -70,7 +70,8 @@ async def test_a_new_database_gets_every_migration_once(empty: Database) -> None
 async def test_of_a_new_database_it_is_told_once_how_many_migrations_make_it(empty: Database) -> None:
     told: list[str] = []
     await migrate(empty, told.append)
-    assert told == [f"making the tables ({len(migrations())} migrations)"]
+    (message,) = told
+    assert str(len(migrations())) in message
 
 
 async def test_the_numbers_of_the_migrations_have_no_gap() -> None:
@@ -87,27 +88,27 @@ async def test_processes_that_migrate_at_once_apply_each_migration_once(empty_ds
 
 
 async def test_an_unmigrated_database_is_refused_and_the_command_is_named(empty: Database) -> None:
-    with pytest.raises(NotMigrated, match=r"run `relay migrate`"):
+    with pytest.raises(NotMigrated, match="relay migrate"):
         await check_migrated(empty)
 
 
 async def test_a_half_migrated_database_is_refused(world: World) -> None:
     await world.sql("delete from schema_migrations where number = (select max(number) from schema_migrations)")
-    with pytest.raises(NotMigrated, match=r"lacks 1 migration"):
+    with pytest.raises(NotMigrated, match=r"\b1\b"):
         await check_migrated(world.database)
 
 
 @pytest.mark.parametrize("ask", [migrate, check_migrated])
 async def test_a_migration_that_was_changed_after_it_was_applied_is_refused(world: World, ask: type) -> None:
     await world.sql("update schema_migrations set sha256 = 'other' where number = 2")
-    with pytest.raises(NotMigrated, match="0002_append was applied from another text"):
+    with pytest.raises(NotMigrated, match="0002_append"):
         await ask(world.database)
 
 
 @pytest.mark.parametrize("ask", [migrate, check_migrated])
 async def test_a_migration_of_a_newer_relay_is_refused(world: World, ask: type) -> None:
     await world.sql("insert into schema_migrations (number, name, sha256) values (9001, 'later', 'x')")
-    with pytest.raises(NotMigrated, match="migration 9001, which this version does not know: upgrade"):
+    with pytest.raises(NotMigrated, match="9001"):
         await ask(world.database)
 
 

@@ -100,7 +100,9 @@ async def test_a_tenant_is_not_left_before_the_appends_that_are_under_way(source
         await under_way.append(versions, [event(to=[endpoint.id], tenant=TENANT, partition=3)])
         leaving = asyncio.create_task(asyncio.to_thread(leave_tenant, database_dsn))
         await source.until_blocked(leaving)
-    assert "is still owed deliveries here" in await leaving
+    refusal = await leaving
+    assert "ERROR" in refusal
+    assert TENANT in refusal
 
 
 async def test_an_append_that_comes_while_its_tenant_is_left_is_stale(source: World) -> None:

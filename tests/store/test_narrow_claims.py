@@ -14,7 +14,10 @@ from relay.store import statements
 from relay.store.database import _SESSION
 from relay.store.queue import FIRST_LANE, UNBOUNDED, Claim
 from tests.store import bulk
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import World, attempt, new_id
+
+pytestmark = reuse_database
 
 TAKEN = 20_000
 
@@ -111,6 +114,7 @@ async def blocks_of_a_claim(session: asyncpg.Connection, *, narrow: bool) -> int
     return int(top["Shared Hit Blocks"] + top["Shared Read Blocks"])
 
 
+@own_database
 async def test_a_narrow_claim_costs_no_more_for_what_was_taken_before_and_cannot_be_cleaned_away(
     pinned: asyncpg.Connection,
 ) -> None:
@@ -123,6 +127,7 @@ async def test_a_narrow_claim_costs_no_more_for_what_was_taken_before_and_cannot
     assert wide - narrow > TAKEN / 4
 
 
+@own_database
 async def test_a_claim_costs_no_more_for_the_versions_of_its_lanes_that_an_old_snapshot_keeps(
     pinned: asyncpg.Connection,
 ) -> None:
@@ -163,6 +168,7 @@ BEGUN = (
 ENDED = "update deliveries set status = 'delivered', lease_token = null, lease_until = null, acked_at = now()"
 
 
+@own_database
 async def test_whether_a_lane_is_full_is_known_without_passing_over_what_was_under_way(
     pinned: asyncpg.Connection,
 ) -> None:

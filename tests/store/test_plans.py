@@ -2,6 +2,8 @@
 
 A hundred thousand deliveries lie in two thousand lanes, half of them in one that is paused. Plans are asked for as a
 session has them that planned while everything was still empty: generic, cached, and never made anew.
+
+The tests that need their own copy of that database are slow.
 """
 
 from __future__ import annotations
@@ -10,6 +12,7 @@ import asyncio
 import json
 import re
 from collections.abc import AsyncIterator, Iterator
+from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -128,18 +131,20 @@ async def session(dsn: str) -> asyncpg.Connection:
     return await asyncpg.connect(dsn, server_settings=settings)
 
 
-async def fill(connection: Connection) -> None:
-    """A hundred thousand deliveries, half of them of one paused endpoint. Nothing is analyzed."""
-    lanes = await bulk.add_lanes(connection, LANES)
-    await bulk.owe(connection, ROWS, lanes, last_lanes_share=0.5)
+async def fill(connection: Connection, rows: int = ROWS, endpoints: int = LANES) -> None:
+    """Add deliveries, half of them for one paused endpoint, and gather no statistics."""
+    lanes = await bulk.add_lanes(connection, endpoints)
+    await bulk.owe(connection, rows, lanes, last_lanes_share=0.5)
     await connection.execute("update endpoints set status = 'paused' where id = $1", lanes[-1])
     await connection.execute(
         "update deliveries set status = 'in_flight', lease_token = id, lease_until = now()"
-        " where id in (select id from deliveries limit 2000)"
+        " where id in (select id from deliveries limit $1)",
+        rows // 50,
     )
     await connection.execute(
         "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()"
-        " where id in (select id from deliveries where status = 'pending' limit 2000)"
+        " where id in (select id from deliveries where status = 'pending' limit $1)",
+        rows // 50,
     )
 
 
@@ -149,8 +154,8 @@ async def plans_of(connection: Connection) -> dict[str, Plan]:
 
 
 @pytest.fixture(scope="module")
-def plans(plans_dsn: str) -> dict[str, dict[str, Plan]]:
-    """The plans made on empty tables, the same after the statistics came in, and those of a new session.
+def full_plans(plans_dsn: str) -> dict[str, dict[str, Plan]]:
+    """The plans for full tables: before and after statistics exist, in an old session and in a new one.
 
     Tables are filled once for all workers.
     """
@@ -161,17 +166,17 @@ def plans(plans_dsn: str) -> dict[str, dict[str, Plan]]:
             await prepare(early, statement)
         filler = await session(plans_dsn)
         await fill(filler)
-        found = {"planned on empty tables": await plans_of(early)}
+        found = {"filled_after_planning": await plans_of(early)}
         soon = await session(plans_dsn)
         for statement in EXPLAINED:
             await prepare(soon, statement)
-        found["planned on full tables that nobody has analyzed"] = await plans_of(soon)
+        found["not_analyzed"] = await plans_of(soon)
         await bulk.analyze(filler)
-        found["planned anew"] = await plans_of(early)
+        found["replanned"] = await plans_of(early)
         late = await session(plans_dsn)
         for statement in EXPLAINED:
             await prepare(late, statement)
-        found["planned on full tables"] = await plans_of(late)
+        found["analyzed"] = await plans_of(late)
         for each in (early, soon, filler, late):
             await each.close()
         return found
@@ -180,7 +185,7 @@ def plans(plans_dsn: str) -> dict[str, dict[str, Plan]]:
 
 
 @pytest.fixture(scope="module")
-def full(plans: dict[str, dict[str, Plan]], plans_dsn: str) -> str:
+def full(full_plans: dict[str, dict[str, Plan]], plans_dsn: str) -> str:
     """The name of the module's database when it is full: another worker may have collected the plans, on its own."""
 
     async def fill_if_empty() -> None:
@@ -201,61 +206,55 @@ async def full_dsn(database_server: Server, full: str) -> AsyncIterator[str]:
         yield dsn
 
 
-moments = pytest.mark.parametrize(
-    "moment",
-    [
-        "planned on empty tables",
-        "planned on full tables that nobody has analyzed",
-        "planned anew",
-        "planned on full tables",
-    ],
-)
+@pytest.fixture(params=["filled_after_planning", "not_analyzed", "replanned", "analyzed"])
+def plans(request: pytest.FixtureRequest, full_plans: dict[str, dict[str, Plan]]) -> dict[str, Plan]:
+    """The plan of each statement at one moment in the life of a database."""
+    return full_plans[request.param]
 
 
-@moments
-@pytest.mark.parametrize("statement", EXPLAINED, ids=lambda each: each.name)
-def test_a_statement_uses_the_indexes_that_it_names(
-    plans: dict[str, dict[str, Plan]], moment: str, statement: Statement
-) -> None:
-    used = plans[moment][statement.name].indexes
-    assert [each for each in statement.indexes if each.isdisjoint(used)] == []
+def test_a_statement_uses_the_indexes_that_it_names(plans: dict[str, Plan]) -> None:
+    unused = [
+        (statement.name, alternatives)
+        for statement in EXPLAINED
+        for alternatives in statement.indexes
+        if alternatives.isdisjoint(plans[statement.name].indexes)
+    ]
+    assert unused == []
 
 
-@moments
-@pytest.mark.parametrize("statement", EXPLAINED, ids=lambda each: each.name)
-def test_no_statement_reads_a_big_table_from_end_to_end(
-    plans: dict[str, dict[str, Plan]], moment: str, statement: Statement
-) -> None:
-    assert plans[moment][statement.name].read_whole.isdisjoint(BIG)
+def test_no_statement_reads_a_big_table_from_end_to_end(plans: dict[str, Plan]) -> None:
+    assert [(name, table) for name, plan in plans.items() for table in plan.read_whole if table in BIG] == []
 
 
-@moments
-@pytest.mark.parametrize("statement", EXPLAINED, ids=lambda each: each.name)
-def test_no_statement_sweeps_an_index_of_a_big_table(
-    plans: dict[str, dict[str, Plan]], moment: str, statement: Statement
-) -> None:
+def test_no_statement_sweeps_an_index_of_a_big_table(plans: dict[str, Plan]) -> None:
     """A claim's rows were found by their ids and by the index of all that is pending, as long as the planner took that
     for small: each claim then paid for the whole backlog."""
-    swept = plans[moment][statement.name].swept
-    assert statement.name in COUNTS or [index for index in swept if index.startswith(BIG)] == []
+    swept = [(name, index) for name, plan in plans.items() if name not in COUNTS for index in plan.swept]
+    assert [(name, index) for name, index in swept if index.startswith(BIG)] == []
 
 
-@moments
-@pytest.mark.parametrize(
-    "name",
-    ["claim_due", "get_receipt", "show_receipts", "read_payload", "end_of_window", "examine_records", "examine_keys"],
-)
 def test_an_event_is_found_by_its_receipt_even_in_a_day_that_was_empty_when_that_was_planned(
-    plans: dict[str, dict[str, Plan]], moment: str, name: str
+    plans: dict[str, Plan],
 ) -> None:
-    of_the_journal = {index for index in plans[moment][name].indexes if index.startswith("journal")}
-    assert {index.removesuffix("_pkey") for index in of_the_journal} <= {"journal", "journal_default"}
+    names = (
+        "claim_due",
+        "get_receipt",
+        "show_receipts",
+        "read_payload",
+        "end_of_window",
+        "examine_records",
+        "examine_keys",
+    )
+    used = [(name, index) for name in names for index in plans[name].indexes if index.startswith("journal")]
+    assert [
+        (name, index) for name, index in used if index.removesuffix("_pkey") not in {"journal", "journal_default"}
+    ] == []
 
 
-@pytest.fixture
-async def watched(full_dsn: str) -> AsyncIterator[tuple[World, list[str]]]:
-    """A world over the full database whose session tells each plan that it executes, inside functions too."""
-    connection = await session(full_dsn)
+@asynccontextmanager
+async def watching(dsn: str) -> AsyncIterator[tuple[World, list[str]]]:
+    """Open a session that reports each plan that it executes, including those inside functions."""
+    connection = await session(dsn)
     told: list[str] = []
     await connection.execute("load 'auto_explain'; set client_min_messages = notice")
     for setting in ("log_min_duration = 0", "log_nested_statements = on", "log_level = notice", "log_format = json"):
@@ -263,6 +262,31 @@ async def watched(full_dsn: str) -> AsyncIterator[tuple[World, list[str]]]:
     connection.add_log_listener(lambda _, message: told.append(str(message)))
     yield World.over(only(connection)), told
     await connection.close()
+
+
+@pytest.fixture
+async def watched(full_dsn: str) -> AsyncIterator[tuple[World, list[str]]]:
+    async with watching(full_dsn) as found:
+        yield found
+
+
+@pytest.fixture
+async def small_dsn(database_dsn: str) -> str:
+    connection = await session(database_dsn)
+    await fill(connection, rows=500, endpoints=60)
+    await connection.close()
+    return database_dsn
+
+
+@pytest.fixture(params=["small_dsn", pytest.param("full_dsn", marks=pytest.mark.slow)])
+def any_dsn(request: pytest.FixtureRequest) -> str:
+    return request.getfixturevalue(request.param)
+
+
+@pytest.fixture
+async def any_size(any_dsn: str) -> AsyncIterator[tuple[World, list[str]]]:
+    async with watching(any_dsn) as found:
+        yield found
 
 
 def executed(told: list[str]) -> Plan:
@@ -274,8 +298,8 @@ def executed(told: list[str]) -> Plan:
     return plan
 
 
-async def test_an_append_finds_everything_by_index(watched: tuple[World, list[str]]) -> None:
-    world, told = watched
+async def test_an_append_finds_everything_by_index(any_size: tuple[World, list[str]]) -> None:
+    world, told = any_size
     group = [event(to=(new_id(), new_id()), key=named(f"k{number}")) for number in range(20)]
     await world.append(*group)
     told.clear()
@@ -285,8 +309,8 @@ async def test_an_append_finds_everything_by_index(watched: tuple[World, list[st
     assert plan.read_whole.isdisjoint(BIG)
 
 
-async def test_a_record_finds_everything_by_index(watched: tuple[World, list[str]]) -> None:
-    world, told = watched
+async def test_a_record_finds_everything_by_index(any_size: tuple[World, list[str]]) -> None:
+    world, told = any_size
     claimed = (await world.claim(batch=50)).deliveries
     assert len(claimed) == 50
     told.clear()
@@ -296,9 +320,9 @@ async def test_a_record_finds_everything_by_index(watched: tuple[World, list[str
     assert plan.read_whole.isdisjoint(BIG)
 
 
-async def test_a_record_from_which_lanes_learn_finds_them_by_index(watched: tuple[World, list[str]]) -> None:
+async def test_a_record_from_which_lanes_learn_finds_them_by_index(any_size: tuple[World, list[str]]) -> None:
     """Failures for the breaker, and holds, which look for others with the same credential."""
-    world, told = watched
+    world, told = any_size
     claimed = (await world.claim(batch=50)).deliveries
     told.clear()
     notices = [LaneNotice(answered=False), held(1.0)]
@@ -310,6 +334,7 @@ async def test_a_record_from_which_lanes_learn_finds_them_by_index(watched: tupl
     assert plan.read_whole.isdisjoint({*BIG, "endpoints", "endpoint_state"})
 
 
+@pytest.mark.slow
 async def test_lateness_touches_each_lane_and_not_its_rows(watched: tuple[World, list[str]]) -> None:
     world, _ = watched
     async with world.database.connection() as connection:
@@ -320,6 +345,7 @@ async def test_lateness_touches_each_lane_and_not_its_rows(watched: tuple[World,
     assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < LANES * 15
 
 
+@pytest.mark.slow
 async def test_the_gauges_of_the_queue_read_indexes_and_no_rows(watched: tuple[World, list[str]]) -> None:
     """A hundred thousand rows lie in some thousand blocks; their index entries in some hundred."""
     world, _ = watched
@@ -332,6 +358,7 @@ async def test_the_gauges_of_the_queue_read_indexes_and_no_rows(watched: tuple[W
     assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < LANES * 20
 
 
+@pytest.mark.slow
 async def test_groups_of_dead_letters_are_counted_along_their_index(watched: tuple[World, list[str]]) -> None:
     """Without statistics, all that is dead looked so little to the planner that it was read and sorted for each step;
     with a million dead letters that took a minute."""
@@ -356,6 +383,7 @@ def heap_fetches(node: dict[str, Any]) -> int:
     return below + int(node["Actual Rows"] * node["Actual Loops"])
 
 
+@pytest.mark.slow
 async def test_a_claim_touches_few_rows_however_many_a_closed_lane_holds(watched: tuple[World, list[str]]) -> None:
     """Fifty thousand rows lie in a closed lane, the last one; the claim passes it and may not even look at them."""
     world, _ = watched
@@ -380,12 +408,14 @@ async def blocks_of(world: World, name: str, *arguments: object) -> int:
     return int(top["Shared Hit Blocks"] + top["Shared Read Blocks"])
 
 
+@pytest.mark.slow
 async def test_recent_attempts_are_found_without_passing_what_waits(watched: tuple[World, list[str]]) -> None:
     world, _ = watched
     paused = await world.value("select array_agg(id) from endpoints where status = 'paused'")
     assert await blocks_of(world, "recent_attempts", "acct_default", paused, 5, 5, 86_400.0, False) < 150
 
 
+@pytest.mark.slow
 async def test_a_look_at_the_end_of_the_journal_does_not_pass_the_whole_day(watched: tuple[World, list[str]]) -> None:
     world, _ = watched
     head = await world.value("select max(next_number) - 1 from journal_heads")
@@ -393,6 +423,7 @@ async def test_a_look_at_the_end_of_the_journal_does_not_pass_the_whole_day(watc
     assert await blocks_of(world, "follow_journal", "acct_default", head - 1, yesterday, 10_000, 500, None) < 100
 
 
+@pytest.mark.slow
 async def test_a_pick_of_every_type_looks_no_receipt_up(watched: tuple[World, list[str]]) -> None:
     world, _ = watched
     every, one = [

@@ -7,13 +7,16 @@ from datetime import timedelta
 
 from relay.store.journal import Appended, AppendResult
 from relay.store.retention import Retention
+from tests.store.reuse import reuse_database
 from tests.store.world import World, event, named, only
+
+pytestmark = reuse_database
 
 OVER = "update idempotency_keys set expires_at = now() - interval '1 second'"
 
 
 async def test_a_key_lives_for_its_window_and_is_bound_anew_after_it_whatever_is_pruned_between(world: World) -> None:
-    """Case C60: K, K again after its window, K once more a second later, with a pruning between all steps."""
+    """K, K again after its window, K once more a second later, with a pruning between all steps."""
     retention = Retention(world.database)
     answers: list[Appended] = []
     for is_over in (False, True, False):

@@ -7,7 +7,10 @@ import hashlib
 from relay.domain import ids
 from relay.domain.delivery import DeadReason, DeliveryMove, DeliveryStatus
 from relay.domain.endpoint import EndpointState
+from tests.store.reuse import reuse_database
 from tests.store.world import TENANT, World, attempt, event, new_id
+
+pytestmark = reuse_database
 
 OTHER = "acct_other"
 

@@ -13,8 +13,11 @@ from relay.domain.receipt import ReceiptOutcome
 from relay.store.database import Database
 from relay.store.faults import StoreUnavailable
 from relay.store.queue import Queue, Recorded
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import World, attempt, held
 from tests.support.link import Link
+
+pytestmark = reuse_database
 
 NOTHING_LOST: frozenset[tuple[UUID, UUID]] = frozenset()
 
@@ -44,6 +47,7 @@ async def twice(link: Link, queue: Queue, batch: Sequence[AttemptRecord]) -> Rec
     return await queue.record(batch)
 
 
+@own_database
 async def test_what_was_committed_before_its_answer_was_lost_lost_no_lease(
     world: World, link: Link, queue: Queue
 ) -> None:
@@ -61,6 +65,7 @@ async def test_what_was_committed_before_its_answer_was_lost_lost_no_lease(
     assert await world.rows_in("delivery_attempts") == 4
 
 
+@own_database
 async def test_a_lost_answer_to_a_batch_with_a_hold_is_made_good_too(world: World, link: Link, queue: Queue) -> None:
     (receipt,) = await world.owe(1, await world.add_endpoint())
     batch = [attempt(await world.claim_one(), lane=held(60.0))]
@@ -68,6 +73,7 @@ async def test_a_lost_answer_to_a_batch_with_a_hold_is_made_good_too(world: Worl
     assert recorded == Recorded(NOTHING_LOST, {receipt: ReceiptOutcome.DELIVERED})
 
 
+@own_database
 async def test_a_late_attempt_is_late_however_often_it_is_recorded(world: World, link: Link, queue: Queue) -> None:
     await world.owe(1, await world.add_endpoint())
     stalled = await world.claim_lapsed()
@@ -76,6 +82,7 @@ async def test_a_late_attempt_is_late_however_often_it_is_recorded(world: World,
     assert recorded == Recorded(frozenset({(stalled.id, stalled.lease_token)}), {})
 
 
+@own_database
 async def test_a_repeated_batch_tells_its_late_attempts_from_the_others(world: World, link: Link, queue: Queue) -> None:
     (receipt,) = await world.owe(1, await world.add_endpoint())
     stalled = await world.claim_lapsed()

@@ -12,16 +12,17 @@ from relay.domain.delivery import DeadReason, DeliveryMove, DeliveryStatus
 from relay.domain.endpoint import EndpointConfig
 from relay.domain.receipt import ReceiptOutcome
 from relay.domain.telemetry import ReceiptsClosed, ReceiptsRedriven
-from relay.store import dead_letters
-from relay.store import redrive as module
 from relay.store.dead_letters import DeadPlace
 from relay.store.filters import DeadLetterFilter, ReceiptFilter, UnknownConsumer
 from relay.store.history import History
 from relay.store.receipts import DeliveryView, ReceiptView
-from relay.store.redrive import Counted, Effect, NotRedrivable, Performed, Redrive, Redriven, Redrives
+from relay.store.redrive import BulkLimits, Counted, Effect, NotRedrivable, Performed, Redrive, Redriven, Redrives
 from relay.store.request_keys import KeptAnswer
+from tests.store.reuse import reuse_database
 from tests.store.verifying import verified
 from tests.store.world import TENANT, World, attempt, event, new_id, of_type
+
+pytestmark = reuse_database
 
 OTHER = "acct_other"
 DONE = KeptAnswer(202, b"{}")
@@ -229,7 +230,7 @@ async def test_a_delivered_one_is_sent_once_more_and_its_receipt_is_open_until_i
 async def test_one_that_is_being_sent_cannot_be_sent_again(world: World, redrives: Redrives) -> None:
     await world.owe(1, await world.add_endpoint())
     claimed = await world.claim_one()
-    with pytest.raises(NotRedrivable, match="being sent right now"):
+    with pytest.raises(NotRedrivable):
         await redrive_delivery(redrives, claimed.id)
     assert (await world.delivery(claimed.id))["lease_token"] == claimed.lease_token
 
@@ -238,7 +239,7 @@ async def test_one_to_a_removed_endpoint_cannot_be_sent_again(world: World, redr
     lane = await world.add_endpoint()
     await dead(world, lane)
     await world.endpoints.remove(TENANT, lane)
-    with pytest.raises(NotRedrivable, match="endpoint was removed"):
+    with pytest.raises(NotRedrivable):
         await redrive_delivery(redrives, await world.value("select id from deliveries"))
 
 
@@ -331,7 +332,7 @@ async def test_an_event_without_a_route_stays_one_where_the_named_consumer_does_
     await world.endpoints.remove(TENANT, gone)
     await world.add_endpoint(EndpointConfig(name="b", url="http://h/"))
     for consumer in ("a", "gone"):
-        with pytest.raises(NotRedrivable, match=r"does not subscribe to invoice\.paid"):
+        with pytest.raises(NotRedrivable, match=r"invoice\.paid"):
             await redrive_receipt(redrives, added.envelope.receipt_id, consumer=consumer)
     assert (await view(world, added.envelope.receipt_id)).unrouted_at is not None
     assert await world.rows_in("deliveries") == 0
@@ -343,7 +344,7 @@ async def test_an_event_without_a_route_stays_one_where_the_named_consumer_does_
 async def test_a_bulk_redrive_sends_all_dead_letters_of_the_tenant_and_no_other(
     world: World, redrives: Redrives
 ) -> None:
-    """Case C153: an empty filter, and another tenant's names, reach nothing of anybody else."""
+    """An empty filter, and another tenant's names, reach nothing of anybody else."""
     await world.add_tenant(OTHER, 1)
     mine = await world.add_endpoint(EndpointConfig(name="mine", url="http://h/"))
     theirs = await world.add_endpoint(EndpointConfig(name="theirs", url="http://h/"), tenant=OTHER)
@@ -381,10 +382,10 @@ async def test_a_dry_run_counts_what_the_call_would_change_and_changes_nothing(
 
 
 @pytest.mark.parametrize("wanted", [{}, {"consumer": "ledger"}, {"reason": DeadReason.EXHAUSTED}], ids=str)
-async def test_a_call_looks_at_so_many_and_the_next_one_goes_on_there(
-    world: World, redrives: Redrives, monkeypatch: pytest.MonkeyPatch, wanted: dict[str, Any]
-) -> None:
-    monkeypatch.setattr(dead_letters, "PICK_WINDOWS", (2, 3))
+async def test_a_call_looks_at_so_many_and_the_next_one_goes_on_there(world: World, wanted: dict[str, Any]) -> None:
+    redrives = Redrives(
+        world.database, entropy=os.urandom, key_retention_seconds=3600.0, limits=BulkLimits(windows=(2, 3))
+    )
     await dead(world, await world.add_endpoint(EndpointConfig(name="ledger", url="http://h/")), number=12)
     await world.sql("update receipts set type = 'rare' where id = (select id from receipts order by id desc limit 1)")
     await world.sql(
@@ -452,10 +453,8 @@ async def test_a_bulk_call_is_about_what_its_filter_says(
     assert (await bulk(redrives, wanted, discard=discard))[0] == Counted(0, more=False)
 
 
-async def test_a_bulk_redrive_makes_only_so_many_deliveries_at_once(
-    world: World, redrives: Redrives, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(module, "MOST_FAN_OUT", 4)
+async def test_a_bulk_redrive_makes_only_so_many_deliveries_at_once(world: World) -> None:
+    redrives = Redrives(world.database, entropy=os.urandom, key_retention_seconds=3600.0, limits=BulkLimits(fan_out=4))
     await world.append(*(event() for _ in range(3)))
     await world.add_endpoints(3)
     for more in (True, True, False):

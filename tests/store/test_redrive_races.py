@@ -18,7 +18,10 @@ from relay.store.database import Database
 from relay.store.filters import DeadLetterFilter
 from relay.store.redrive import NotRedrivable, Redrive, Redrives
 from relay.store.request_keys import KeptAnswer
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import TENANT, World, attempt, event, only
+
+pytestmark = reuse_database
 
 DONE = KeptAnswer(202, b"{}")
 Work = Callable[[Redrive], Awaitable[object]]
@@ -236,6 +239,7 @@ async def test_an_endpoint_removed_beside_a_redrive_has_what_it_is_owed_buried_a
     assert [tuple(row) for row in rows] == [("dead", "endpoint_removed")]
 
 
+@own_database
 async def test_in_a_turmoil_of_all_of_them_nobody_deadlocks_and_no_count_goes_wrong(
     world: World, database_dsn: str
 ) -> None:

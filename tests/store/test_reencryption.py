@@ -152,7 +152,7 @@ async def test_who_still_has_the_old_key_in_front_seals_under_the_new_one_once_t
 
 async def test_who_has_a_retired_key_alone_seals_nothing(old: World, database: Database) -> None:
     await walk(database)
-    with pytest.raises(KeysRetired, match="restart it with the newest"):
+    with pytest.raises(KeysRetired, match="RELAY_SECRET_KEYS"):
         await endpoint_of(database, OLD, name="late")
 
 
@@ -185,7 +185,7 @@ async def test_a_lost_key_stands_in_nobodys_way_once_it_is_given_up(old: World, 
     await agree_on_keys(database, Vault([LOST, OLD]))
     forlorn = await endpoint_of(database, LOST, OLD, name="forlorn")
     assert (await walk(database)).lost == 1
-    with pytest.raises(OtherKeys, match="lacks one"):
+    with pytest.raises(OtherKeys, match="RELAY_SECRET_KEYS"):
         await agree_on_keys(database, OF_BOTH)
     assert [each.name for each in (await walk(database, give_up=True)).unreadable] == ["forlorn"]
     await agree_on_keys(database, OF_NEW)
@@ -208,5 +208,5 @@ async def test_a_lost_key_of_what_nobody_uses_any_more_is_given_up_unasked(old: 
 
 
 async def test_keys_of_another_installation_give_up_nothing_unasked(old: World, database: Database) -> None:
-    with pytest.raises(OtherKeys, match="none of the keys"):
+    with pytest.raises(OtherKeys, match="RELAY_SECRET_KEYS"):
         await walk(database, Vault([LOST]))

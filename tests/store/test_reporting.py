@@ -64,10 +64,8 @@ async def test_a_reporter_whose_connection_is_lost_says_so_and_another_takes_ove
         assert reporting is not None
 
 
-async def test_a_reporter_that_stands_still_loses_its_lock_and_learns_so(
-    health: Health, other: Health, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(health_module, "SILENT_REPORTER_SECONDS", 1.0)
+async def test_a_reporter_that_stands_still_loses_its_lock_and_learns_so(world: World, other: Health) -> None:
+    health = Health(world.database, silent_seconds=1.0)
 
     async def stand_still() -> None:
         async with health.reporting() as reporting:

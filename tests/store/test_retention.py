@@ -120,7 +120,7 @@ async def test_an_event_is_kept_for_its_window_from_its_closing_on(world: World,
 
 @pytest.mark.parametrize("state", ["pending", "in_flight", "awaiting"])
 async def test_what_is_owed_never_goes(world: World, retention: Retention, state: str) -> None:
-    """Case C102: nor does it after years."""
+    """This still holds after years."""
     (receipt,) = await world.owe(1, await world.add_endpoint())
     if state != "pending":
         claimed = await world.claim_one()
@@ -218,7 +218,7 @@ async def test_what_a_sibling_of_an_expired_dead_letter_was_delivered_lately_kee
 
 
 async def test_of_a_day_only_what_must_stay_is_left(world: World, retention: Retention) -> None:
-    """Case C102: a day that holds what is owed or may be sent again is not dropped, and what is over goes from it."""
+    """A day that holds what is owed or may be sent again is not dropped, and what is over goes from it."""
     lane = await world.add_endpoint()
     receipts = await world.owe(5, lane)
     claimed = (await world.claim()).deliveries
@@ -285,7 +285,7 @@ async def test_a_void_event_stays_while_its_sender_may_repeat_it_and_goes_then(
 
 
 async def test_a_day_stays_while_a_name_that_is_in_force_leads_to_it(world: World, retention: Retention) -> None:
-    """Case C60: the event's day is due to go, and its sender's name is not over."""
+    """The event's day is due to go, and its sender's name is not over."""
     addition = event(to=[await world.add_endpoint()], key=named("K"))
     await world.append(addition)
     await world.record(attempt(await world.claim_one()))
@@ -419,7 +419,7 @@ async def test_another_session_that_prunes_the_day_is_left_to_it(world: World, r
 async def test_a_day_that_is_being_read_is_left_alone_at_once(
     world: World, retention: Retention, database_dsn: str
 ) -> None:
-    """Case C124: it waits for no lock behind a long read, so nobody waits behind it."""
+    """It waits for no lock behind a long read, so nobody waits behind it."""
     await delivered(world, days=40)
     (day,) = await retention.days_to_prune(DELIVERED)
     reader = await asyncpg.connect(database_dsn)
@@ -499,7 +499,7 @@ async def test_a_day_of_which_much_stays_is_looked_at_again_later(world: World, 
 async def test_days_of_attempts_are_dropped_the_oldest_first_and_today_never(
     world: World, retention: Retention
 ) -> None:
-    """Case C102: nothing was written for long, and every day with anything in it is over."""
+    """Nothing was written for long, and every day with anything in it is over."""
     for days in (40, 32, 31, 30):
         await make_day(world.database, "delivery_attempts", today() - timedelta(days=days))
     dropped = []
@@ -532,7 +532,7 @@ async def shown(world: World) -> list[UUID]:
 async def test_events_that_no_day_took_are_taken_listed_and_moved_and_go_when_they_are_over(
     world: World, retention: Retention
 ) -> None:
-    """Case C100: no maintenance ran until there was no partition for today, ten events came, and it runs again."""
+    """No maintenance ran until there was no partition for today, ten events came, and it runs again."""
     await world.sql(f"drop table journal_{today():%Y%m%d}")
     receipts = await world.owe(10, await world.add_endpoint())
     assert await world.rows_in("journal_default") == 10
@@ -544,7 +544,7 @@ async def test_events_that_no_day_took_are_taken_listed_and_moved_and_go_when_th
 
 
 async def test_old_events_that_no_day_took_are_pruned_like_others(world: World, retention: Retention) -> None:
-    """Case C100: retention sees those rows."""
+    """Retention sees those rows."""
     (receipt,) = await delivered(world, days=40)
     day = ids.day_of(receipt)
     await world.sql(f"alter table journal detach partition journal_{day:%Y%m%d}")
@@ -580,7 +580,6 @@ async def test_a_dropped_day_of_attempts_leaves_no_dead_rows(world: World, reten
 
 
 async def test_days_ahead_are_counted_up_to_the_first_that_is_missing(world: World) -> None:
-    """Case C101."""
     assert await world.value("select days_ahead('journal')") == 14
     await world.sql(f"drop table journal_{today() + timedelta(days=5):%Y%m%d}")
     assert await world.value("select days_ahead('journal')") == 4

@@ -13,7 +13,10 @@ from relay.domain.delivery import ClaimedDelivery, DeliveryMove
 from relay.domain.endpoint import AckMode
 from relay.domain.outcome import Retry, judge
 from relay.domain.sending import SendFacts
+from tests.store.reuse import reuse_database
 from tests.store.world import World, attempt
+
+pytestmark = reuse_database
 
 HOUR = 3600.0
 FAILED = 5_000
@@ -45,7 +48,7 @@ async def fail_together(world: World, *headers: tuple[str, str], round_: int) ->
 
 
 async def test_five_thousand_that_failed_together_come_back_apart(world: World) -> None:
-    """Case C81: at 64 s they are spread over 25 s, to the microsecond."""
+    """At 64 s they are spread over 25 s, to the microsecond."""
     offsets = await fail_together(world, round_=6)
     assert 0.95 * 64 * 0.4 <= max(offsets) <= 64 * 0.4
     assert max(Counter(map(int, offsets)).values()) < 2 * FAILED / (64 * 0.4)
@@ -55,7 +58,7 @@ async def test_five_thousand_that_failed_together_come_back_apart(world: World) 
 async def test_five_thousand_that_were_told_the_same_retry_after_come_back_apart_and_not_before_it(
     world: World,
 ) -> None:
-    """Case C81: 60 s and up to a fifth more."""
+    """60 s and up to a fifth more."""
     before = await world.value("select now()")
     offsets = await fail_together(world, ("retry-after", "60"), round_=1)
     assert 0.95 * 60 * 0.2 <= max(offsets) <= 60 * 0.2
@@ -68,7 +71,6 @@ async def test_five_thousand_that_were_told_the_same_retry_after_come_back_apart
 async def test_a_retry_after_a_thousand_attempts_is_due_within_the_longest_delay(
     world: World, base: float, made: int
 ) -> None:
-    """Case C80."""
     policy = RetryPolicy(2000, base_seconds=base, max_seconds=HOUR, window_seconds=1e9, jitter=0.2)
     await world.owe(1, await world.add_endpoint())
     await world.sql("update deliveries set attempts = $1, generation_attempts = $1", made - 1)

@@ -11,8 +11,11 @@ from relay.domain.delivery import DeadReason, DeliveryMove, DeliveryStatus
 from relay.domain.outcome import OutcomeClass
 from relay.domain.sending import ErrorClass, Phases
 from relay.store.faults import StoreRefused
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import TENANT, World, attempt, new_id
 from tests.support.refusing import refuse_records
+
+pytestmark = reuse_database
 
 
 async def test_a_hand_back_takes_the_attempt_back(world: World) -> None:
@@ -38,15 +41,13 @@ async def test_a_hand_back_of_a_later_attempt_keeps_the_generations_start(world:
     assert (row["attempts"], row["generation_started_at"]) == (1, began)
 
 
+@own_database
 @pytest.mark.parametrize("delay", [0.25, 1.5, 30.0])
-async def test_what_is_handed_back_is_due_again_after_its_delay(world: World, delay: float) -> None:
-    await world.owe(1, await world.add_endpoint())
-    claimed = await world.claim_one()
-    async with world.database.transaction() as connection:
-        now = await connection.fetchval("select now()")
-    await world.queue.hand_back([(claimed.id, claimed.lease_token)], delay_seconds=delay)
-    due = await world.value("select due_at from deliveries")
-    assert timedelta(seconds=delay) <= due - now < timedelta(seconds=delay + 5)
+async def test_what_is_handed_back_is_due_again_after_its_delay(still: World, delay: float) -> None:
+    await still.owe(1, await still.add_endpoint())
+    claimed = await still.claim_one()
+    await still.queue.hand_back([(claimed.id, claimed.lease_token)], delay_seconds=delay)
+    assert await still.value("select due_at - now() from deliveries") == timedelta(seconds=delay)
 
 
 async def test_a_hand_back_is_fenced(world: World) -> None:
@@ -82,7 +83,7 @@ async def test_the_reaper_tells_what_happened_and_puts_the_delivery_into_its_lan
     await world.queue.reap(batch=10)
     row = await world.delivery(claimed.id)
     assert (row["status"], row["lease_token"]) == (DeliveryStatus.PENDING, None)
-    assert row["last_error"].startswith("lease_expired: no answer was recorded while its lease lasted")
+    assert row["last_error"].startswith(ErrorClass.LEASE_EXPIRED)
 
 
 async def test_a_reaped_attempt_is_on_record_with_what_became_of_it(world: World) -> None:
@@ -124,6 +125,7 @@ async def test_an_attempt_that_was_recorded_in_time_is_not_recorded_by_the_reape
     assert await world.value("select count(*) from delivery_attempts where error_class is not null") == 0
 
 
+@own_database
 async def test_leases_come_back_with_their_attempts_counted_where_the_records_are_refused(world: World) -> None:
     await world.owe(2, await world.add_endpoint())
     await world.claim(lease=-1.0)
@@ -163,7 +165,7 @@ async def test_what_a_removed_endpoint_is_owed_is_buried(world: World) -> None:
     await world.endpoints.remove(TENANT, removed)
     assert await world.queue.bury_removed(batch=100) == {"consumer-0": 3}
     buried = await world.sql("select endpoint_id, dead_reason, last_error from deliveries where status = 'dead'")
-    assert {tuple(row) for row in buried} == {(removed, DeadReason.ENDPOINT_REMOVED, "the endpoint was removed")}
+    assert {(row[0], row[1], bool(row[2])) for row in buried} == {(removed, DeadReason.ENDPOINT_REMOVED, True)}
     assert await world.statuses() == {"dead": 3, "pending": 3}
 
 

@@ -68,18 +68,25 @@ async def test_a_lane_with_ten_thousand_due_does_not_delay_ninety_nine_with_ten(
     assert claimed[crowded] <= 2 * 10
 
 
+QUICK_SIZES = [(1, 3, False), (64, 65, False), (65, 100, False), (300, 3, False), (7, 3, True)]
+ALL_SIZES = [
+    *itertools.product([1, 7, 50, 64, 65, 100, 300, 1_000], [3, 65, 100], [False]),
+    *[(7, 3, True), (50, 65, True), (100, 100, True)],
+]
+
+
 @pytest.mark.parametrize(
     ("batch", "number", "by_ids"),
     [
-        *itertools.product([1, 7, 50, 64, 65, 100, 300, 1_000], [3, 65, 100], [False]),
-        *[(7, 3, True), (50, 65, True), (100, 100, True)],
+        *QUICK_SIZES,
+        *(pytest.param(*size, marks=pytest.mark.slow) for size in ALL_SIZES if size not in QUICK_SIZES),
     ],
 )
 async def test_every_lane_gets_its_turn_whatever_the_size_of_the_batch(
     world: World, batch: int, number: int, by_ids: bool
 ) -> None:
     lanes = await add_lanes(world, number)
-    await owe(world, 3_000, lanes)
+    await owe(world, min(3_000, 20 * number + 2 * batch), lanes)
     claimed: Counter[UUID] = Counter()
     async for claim in claims(world, batch=batch, by_ids=by_ids):
         claimed.update(lanes_of(claim.deliveries))

@@ -12,7 +12,10 @@ from relay.domain.endpoint import EndpointConfig
 from relay.store import rules
 from relay.store.database import Connection, Database
 from relay.store.rules import Snapshot
+from tests.store.reuse import reuse_database
 from tests.store.world import TENANT, World, new_id
+
+pytestmark = reuse_database
 
 OTHER = "acct_other"
 
@@ -31,9 +34,9 @@ def whole_readings(monkeypatch: pytest.MonkeyPatch) -> list[Database]:
     seen: list[Database] = []
     read = rules._whole  # what is to be counted is inside
 
-    async def counted(database: Database) -> Snapshot:
+    async def counted(database: Database, page_size: int) -> Snapshot:
         seen.append(database)
-        return await read(database)
+        return await read(database, page_size)
 
     monkeypatch.setattr(rules, "_whole", counted)
     return seen
@@ -136,11 +139,8 @@ class Interrupted(Database):
             yield connection
 
 
-async def test_what_changes_while_the_pages_are_read_is_in_the_answer(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_what_changes_while_the_pages_are_read_is_in_the_answer(world: World) -> None:
     """Pages of one: once the first two are read, what was on them changes and goes, and something comes."""
-    monkeypatch.setattr(rules, "PAGE", 1)
     first, second = [await world.add_endpoint(named(name)) for name in ("first", "second")]
     await world.add_endpoint(named("third"))
 
@@ -149,7 +149,7 @@ async def test_what_changes_while_the_pages_are_read_is_in_the_answer(
         await world.endpoints.remove(TENANT, second)
         await world.add_endpoint(named("new"))
 
-    found = await rules.snapshot(Interrupted(world.database, 4, change))
+    found = await rules.snapshot(Interrupted(world.database, 4, change), page_size=1)
 
     assert routed(found) == ["changed", "new", "third"]
     assert found.versions == await world.versions()

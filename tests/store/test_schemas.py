@@ -9,7 +9,10 @@ import pytest
 from relay.domain.schema import SchemaName
 from relay.store.journal import StaleSnapshot
 from relay.store.schemas import EventType, Schemas
+from tests.store.reuse import reuse_database
 from tests.store.world import SOURCE, TENANT, World, event
+
+pytestmark = reuse_database
 
 FIRST = SchemaName("", 0)
 PAID = SchemaName("invoice.paid", 1)

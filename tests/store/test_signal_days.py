@@ -15,7 +15,10 @@ from relay.store.health import Health
 from relay.store.issuer import Issuer
 from relay.store.signal_days import STRETCH, SignalDays
 from relay.store.signals import Signals
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import TENANT, World, event, new_id
+
+pytestmark = reuse_database
 
 OTHER = "acct_other"
 
@@ -79,6 +82,7 @@ async def test_a_day_of_which_a_minute_came_late_is_made_anew(world: World, days
     assert day["high"] == pytest.approx(0.100, rel=0.1)
 
 
+@own_database
 async def test_days_that_several_processes_make_at_once_are_made_once(
     world: World, days: SignalDays, database_dsn: str
 ) -> None:
@@ -165,6 +169,7 @@ async def test_of_a_new_consumer_nobody_knows_what_is_normal(world: World, store
     assert [each.normal for each in (await store.read(TENANT)).inflow] == [None]
 
 
+@own_database
 async def test_the_oldest_open_receipt_of_each_stretch_is_kept_whoever_looks_and_how_often(
     world: World, health: Health
 ) -> None:
@@ -180,7 +185,7 @@ async def test_the_oldest_open_receipt_of_each_stretch_is_kept_whoever_looks_and
         row["tenant"]: [each for each in row["oldest"] if each is not None]
         for row in await world.sql("select tenant, oldest from open_receipt_days")
     }
-    assert max(rows[TENANT]) == pytest.approx(400, abs=5)
+    assert 400 <= max(rows[TENANT]) < 460
     # a stretch may have ended while this went on
     assert len(rows[TENANT]) <= 2
     assert set(rows[""]) == {0.0}

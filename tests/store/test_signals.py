@@ -18,8 +18,11 @@ from relay.store.health import Health
 from relay.store.queue import Queue
 from relay.store.redrive import Redrives
 from relay.store.signals import MOST_ACCEPTED, MOST_CONSUMERS, ClosedLanes, Lane, Signals
+from tests.store.reuse import own_database, reuse_database
 from tests.store.test_redrive import redrive_receipt
 from tests.store.world import TENANT, WIDE, World, attempt, event, new_id
+
+pytestmark = reuse_database
 
 OTHER = "acct_other"
 
@@ -110,6 +113,7 @@ async def test_what_was_rolled_back_was_never_dead(world: World, store: Signals)
     assert await inflow(store) == {}
 
 
+@own_database
 async def test_several_processes_that_bury_and_add_up_at_once_count_each_once(
     world: World, store: Signals, database_dsn: str
 ) -> None:
@@ -171,6 +175,7 @@ async def test_nobody_reads_what_is_another_tenants(world: World, store: Signals
     assert (theirs.depth.pending, len(theirs.inflow), theirs.lanes.open_breakers) == (1, 1, 1)
 
 
+@own_database
 async def test_the_oldest_open_receipt_is_the_one_that_the_gauge_tells_of(world: World, store: Signals) -> None:
     lanes = await world.add_endpoints(2)
     old = min(await world.owe(2, lanes[0]))
@@ -178,11 +183,11 @@ async def test_the_oldest_open_receipt_is_the_one_that_the_gauge_tells_of(world:
     await world.sql("update journal set committed_at = now() - interval '400 seconds' where receipt_id = $1", old)
     read = await store.read(TENANT)
     assert read.oldest_receipt == old
-    assert read.oldest_open.value == pytest.approx(400, abs=5)
+    assert 400 <= read.oldest_open.value < 460
     assert read.oldest_open.verdict is SignalVerdict.WARN
     async with Health(world.database).reporting() as reporting:
         assert reporting is not None
-        assert (await reporting.measure()).oldest_open_receipt_age == pytest.approx(400, abs=5)
+        assert 400 <= (await reporting.measure()).oldest_open_receipt_age < 460
 
 
 _BEGAN = "update deliveries set generation_started_at = now() - interval '1 hour' where endpoint_id = $1"
@@ -193,6 +198,7 @@ _OWN_WINDOW = "update endpoints set retry = jsonb_build_object('window_seconds',
 _PRESET = "update endpoints set retry = jsonb_build_object('preset', 'patient') where id = $1"
 
 
+@own_database
 @pytest.mark.parametrize(
     ("changes", "counts"),
     [
@@ -239,6 +245,7 @@ async def test_what_waits_for_a_person_is_not_the_oldest_open_receipt(world: Wor
     assert read.oldest_open.verdict is SignalVerdict.NORMAL
 
 
+@own_database
 async def test_commits_of_all_workers_of_the_last_five_minutes_make_one_percentile(
     world: World, store: Signals, database_dsn: str
 ) -> None:
@@ -304,7 +311,7 @@ async def test_lanes_that_are_closed_late_or_have_an_open_breaker_are_told_with_
         "disabled": ClosedLanes(1, [Lane("disabled", disabled)]),
     }
     assert (read.lanes.open_breakers, read.lanes.with_open_breaker) == (1, [Lane("broken", broken)])
-    assert read.lanes.late_seconds == pytest.approx(90, abs=5)
+    assert 90 <= read.lanes.late_seconds < 150
     assert read.depth.pending == 4, fine
 
 

@@ -1,6 +1,6 @@
 """Many processes append, claim and record at once, and nothing is lost, doubled or stuck.
 
-`make soak` runs it for a minute; `RELAY_TEST_SOAK_SECONDS` says for how long.
+`RELAY_TEST_SOAK_SECONDS` sets the length of the slow variant. `make soak` sets it to a minute.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.store.soak_worker import SHARED_KEYS, TENANTS
+from tests.store.soak_worker import SHARED_KEYS, TENANTS, deliver
 from tests.store.verifying import verified
 from tests.store.world import World
 
@@ -25,7 +25,7 @@ LIMIT_SECONDS = 3 * SECONDS + 60
 ROOT = Path(__file__).parents[2]
 
 
-async def play(role: str, dsn: str) -> int:
+async def play(role: str, dsn: str, seconds: float) -> int:
     """Run one process to its end; answers its count."""
     process = await asyncio.create_subprocess_exec(
         sys.executable,
@@ -33,7 +33,7 @@ async def play(role: str, dsn: str) -> int:
         "tests.store.soak_worker",
         role,
         dsn,
-        str(SECONDS),
+        str(seconds),
         cwd=ROOT,
         stdout=asyncio.subprocess.PIPE,
     )
@@ -55,8 +55,11 @@ async def verify_again_and_again(world: World) -> None:
         assert found.ok, found
 
 
+@pytest.mark.parametrize("seconds", [0.3, pytest.param(SECONDS, marks=pytest.mark.slow)], ids=["short", "long"])
 @pytest.mark.timeout(LIMIT_SECONDS + 30)
-async def test_processes_that_append_claim_and_record_at_once_lose_nothing(world: World, database_dsn: str) -> None:
+async def test_processes_that_append_claim_and_record_at_once_lose_nothing(
+    world: World, database_dsn: str, seconds: float
+) -> None:
     for tenant, partition in TENANTS.items():
         if partition != 6:
             await world.add_tenant(tenant, partition)
@@ -64,9 +67,11 @@ async def test_processes_that_append_claim_and_record_at_once_lose_nothing(world
             await world.add_endpoint(tenant=tenant)
     verifying = asyncio.create_task(verify_again_and_again(world))
     counts = await asyncio.gather(
-        *(play("append", database_dsn) for _ in range(APPENDERS)),
-        *(play("deliver", database_dsn) for _ in range(DELIVERERS)),
+        *(play("append", database_dsn, seconds) for _ in range(APPENDERS)),
+        *(play("deliver", database_dsn, seconds) for _ in range(DELIVERERS)),
     )
+    # An appender that started late can outlast every deliverer.
+    await deliver(world, world.database, 0.0)
     verifying.cancel()
     with suppress(asyncio.CancelledError):
         await verifying

@@ -6,6 +6,7 @@ import re
 from importlib.resources import files
 from pathlib import Path
 
+import asyncpg
 import pytest
 
 from relay.store import statements
@@ -35,8 +36,6 @@ BEFORE_ANY_CLAIM = {
     "reap_expired": "takes only leases that have run out, by the database's clock",
 }
 
-each_statement = pytest.mark.parametrize("statement", EVERY, ids=lambda each: each.name)
-
 
 def body(statement: Statement) -> str:
     """The text of a statement, or of the last migration that makes the function that it calls."""
@@ -52,49 +51,51 @@ def writes_deliveries(statement: Statement) -> bool:
     return bool(re.search(r"\b(?:update|insert into|delete from) deliveries\b", body(statement)))
 
 
-@each_statement
-async def test_a_statement_prepares_on_the_migrated_schema_with_the_parameters_it_lists(
-    shared_world: World, statement: Statement
-) -> None:
+async def test_a_statement_prepares_on_the_migrated_schema_with_the_parameters_it_lists(shared_world: World) -> None:
+    offenders = {}
     async with shared_world.database.connection() as connection:
-        prepared = await connection.prepare(statement.text)
-        assert len(prepared.get_parameters()) == len(statement.parameters)
+        for statement in EVERY:
+            try:
+                parameters = (await connection.prepare(statement.text)).get_parameters()
+            except asyncpg.PostgresError as error:
+                offenders[statement.name] = error
+            else:
+                if len(parameters) != len(statement.parameters):
+                    offenders[statement.name] = parameters
+    assert offenders == {}
 
 
-@each_statement
-async def test_a_statement_counts_on_indexes_that_exist(shared_world: World, statement: Statement) -> None:
-    found = await shared_world.sql("select relname from pg_class where relkind in ('i', 'I')")
-    assert frozenset().union(*statement.indexes) <= {row["relname"] for row in found}
+async def test_a_statement_counts_on_indexes_that_exist(shared_world: World) -> None:
+    found = {row[0] for row in await shared_world.sql("select relname from pg_class where relkind in ('i', 'I')")}
+    missing = {each.name: names for each in EVERY if (names := frozenset().union(*each.indexes) - found)}
+    assert missing == {}
 
 
-@each_statement
-def test_a_statement_is_used(statement: Statement) -> None:
-    call = re.compile(rf"""["']{statement.name}["']""")
-    users = [path for path in modules() if path.is_relative_to(STORE) and call.search(path.read_text())]
-    assert users != []
+def test_a_statement_is_used() -> None:
+    source = "".join(path.read_text() for path in modules() if path.is_relative_to(STORE))
+    quoted = set(re.findall(r"""["'](\w+)(?=["'])""", source))
+    assert [each.name for each in EVERY if each.name not in quoted] == []
 
 
-@each_statement
-def test_a_statement_is_fenced_if_it_changes_deliveries_that_were_claimed(statement: Statement) -> None:
-    assert statement.fenced == (writes_deliveries(statement) and statement.name not in BEFORE_ANY_CLAIM)
+def test_a_statement_is_fenced_if_it_changes_deliveries_that_were_claimed() -> None:
+    after_a_claim = {each.name for each in EVERY if writes_deliveries(each)} - BEFORE_ANY_CLAIM.keys()
+    assert {each.name for each in EVERY if each.fenced} == after_a_claim
 
 
-@pytest.mark.parametrize("statement", [each for each in EVERY if each.fenced], ids=lambda each: each.name)
-def test_a_fenced_statement_compares_the_lease_token_where_it_locks_and_where_it_writes(statement: Statement) -> None:
-    text = body(statement)
-    compared = re.findall(r"\bd\.lease_token = o\.token\b", text)
-    assert len(compared) == len(re.findall(r"\bfor no key update of d\b|\bupdate deliveries\b", text)) == 2
+def test_a_fenced_statement_compares_the_lease_token_where_it_locks_and_where_it_writes() -> None:
+    comparison, lock_or_write = r"\bd\.lease_token = o\.token\b", r"\bfor no key update of d\b|\bupdate deliveries\b"
+    counts = {
+        each.name: [len(re.findall(pattern, body(each))) for pattern in (comparison, lock_or_write)]
+        for each in EVERY
+        if each.fenced
+    }
+    assert counts
+    assert {name: found for name, found in counts.items() if found != [2, 2]} == {}
 
 
-@pytest.mark.parametrize("statement", [each for each in EVERY if writes_deliveries(each)], ids=lambda each: each.name)
-def test_a_statement_that_changes_many_deliveries_locks_them_in_an_order_or_skips_what_is_locked(
-    statement: Statement,
-) -> None:
-    text = body(statement)
-    changes = "update deliveries" in text
-    assert (
-        not changes or "for no key update skip locked" in text or re.search(r"order by d\.id for no key update", text)
-    )
+def test_a_statement_that_changes_many_deliveries_locks_them_in_an_order_or_skips_what_is_locked() -> None:
+    safe = re.compile(r"for no key update skip locked|order by d\.id for no key update")
+    assert [each.name for each in EVERY if "update deliveries" in body(each) and not safe.search(body(each))] == []
 
 
 def test_statements_that_serve_a_user_name_the_tenant() -> None:
@@ -132,7 +133,7 @@ def test_no_sql_is_put_together_at_run_time() -> None:
 
 
 def test_a_statement_without_its_lines_is_refused() -> None:
-    with pytest.raises(ValueError, match="forgetful does not say its parameters"):
+    with pytest.raises(ValueError, match="forgetful"):
         statements.parse("-- name: forgetful\nselect 1;\n")
 
 

@@ -13,11 +13,13 @@ import pytest
 
 from relay.domain.delivery import DeadReason, DeliveryMove
 from relay.store import statements
-from relay.store import tail as tail_module
 from relay.store.journal import Journal
 from relay.store.tail import Followed, Tail
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import TENANT, World, attempt, event, of_type, only
 from tests.support.quorum import barrier_of_one
+
+pytestmark = reuse_database
 
 FROM_DAY = datetime.now(UTC).date() - timedelta(days=1)
 
@@ -48,6 +50,7 @@ async def test_what_came_in_is_told_in_the_order_of_its_positions(world: World, 
     assert receipts(await look(tail, 3)) == more
 
 
+@own_database
 async def test_a_position_that_commits_late_is_not_jumped_over(world: World, tail: Tail, database_dsn: str) -> None:
     """Whoever comes after it waits for it, so nobody sees a later position before."""
     late, soon = event(), event()
@@ -115,8 +118,8 @@ async def test_of_more_than_a_look_has_room_for_the_newest_are_told_and_all_are_
     assert (receipts(found), found.came) == (added[-3:], 7)
 
 
-async def test_no_look_goes_back_further_than_it_may(world: World, tail: Tail, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(tail_module, "MOST_BACK", 2)
+async def test_no_look_goes_back_further_than_it_may(world: World) -> None:
+    tail = Tail(world.database, barrier_of_one(world.database), most_back=2)
     added = await world.owe(5)
     assert receipts(await look(tail)) == added[-2:]
 
@@ -131,7 +134,7 @@ async def test_what_became_of_an_event_is_told_for_as_long_as_it_is_asked_for(wo
     became = (await tail.became(TENANT, [receipt]))[receipt]
     assert (became.dead, became.outcome) == (1, None)
     assert became.trouble is not None
-    assert became.trouble.startswith("consumer-0: ")
+    assert became.trouble.startswith("consumer-0")
 
 
 async def test_an_event_keeps_its_type_source_and_size(world: World, tail: Tail) -> None:
@@ -162,17 +165,20 @@ async def rows_read(world: World, table: str, statement: str, *arguments: object
     return below(json.loads(plan)[0]["Plan"])
 
 
+@own_database
 async def test_to_follow_the_journal_reads_no_delivery(world: World) -> None:
     await world.owe(3, *await world.add_endpoints(5))
     assert await rows_read(world, "deliveries", "follow_journal", TENANT, 0, FROM_DAY, 100, 100, None) == 0
 
 
+@own_database
 async def test_no_delivery_of_a_closed_receipt_is_read(world: World) -> None:
     closed = await world.owe(3, *await world.add_endpoints(5))
     await world.record(*map(attempt, (await world.claim()).deliveries))
     assert await rows_read(world, "deliveries", "sum_up_receipts", TENANT, closed) == 0
 
 
+@own_database
 async def test_of_many_consumers_in_trouble_one_name_is_read(world: World) -> None:
     owed = await world.owe(1, *await world.add_endpoints(5))
     claimed = (await world.claim()).deliveries

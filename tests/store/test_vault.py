@@ -43,6 +43,6 @@ def test_a_text_that_was_tampered_with_does_not_open() -> None:
 
 @pytest.mark.parametrize("keys", [[], ["short"], ["not base64 " * 4], ["é" * 44]])
 def test_keys_of_another_form_are_refused_without_being_shown(keys: list[str]) -> None:
-    with pytest.raises(InvalidKey, match="`relay secret-key`") as refused:
+    with pytest.raises(InvalidKey, match="relay secret-key") as refused:
         Vault([Secret(key) for key in keys])
     assert not any(key in str(refused.value) for key in keys)

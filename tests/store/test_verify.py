@@ -11,6 +11,7 @@ import pytest
 from relay.domain.verification import FaultKind, PartitionAccount, Tally, Verification
 from relay.store.verify import Records, Verifying
 from tests.store import bulk
+from tests.store.reuse import own_database, reuse_database
 from tests.store.verifying import (
     EVENTS,
     MATCHED,
@@ -23,6 +24,8 @@ from tests.store.verifying import (
     walk,
 )
 from tests.store.world import World, event
+
+pytestmark = reuse_database
 
 EMPTY = Verification(Tally(), (), (), 0)
 LAST = EVENTS + VOID - 3
@@ -80,6 +83,7 @@ async def test_a_partition_of_which_everything_was_pruned_has_neither_first_nor_
     assert found.partitions[1] == PartitionAccount(OTHER_PARTITION, pruned=3)
 
 
+@own_database
 async def test_a_pruned_range_explains_no_more_than_its_positions(world: World) -> None:
     await in_every_state(world)
     await prune(world, 6, 4, 6)
@@ -152,6 +156,7 @@ async def test_an_event_is_met_twice_and_the_steps_never_run_over(world: World) 
     assert told[-1] == (2 * (EVENTS + VOID), 2 * (EVENTS + VOID))
 
 
+@own_database
 async def test_a_walk_writes_nothing(world: World) -> None:
     await in_every_state(world)
     before = await written(world)

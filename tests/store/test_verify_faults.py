@@ -287,6 +287,7 @@ def healthy(database_server: Server) -> Iterator[tuple[str, Fates]]:
         world = World.over(database)
         fates = await in_every_state(world)
         await world.sql(REMOVE)
+        assert (await verified(world)).ok
         await database.close()
         return fates
 
@@ -303,7 +304,6 @@ async def test_a_fault_is_found_and_named_and_nothing_else_is(healthy: tuple[str
     try:
         world = World.over(only(connection))
         arguments = [] if planted.fate is None else [getattr(fates, planted.fate)]
-        assert (await verified(world)).ok
         await world.sql(planted.sql, *arguments)
         found = await verified(world)
     finally:
@@ -359,20 +359,16 @@ async def test_an_expired_receipt_may_leave_dead_letters(world: World) -> None:
     assert (await verified(world)).ok
 
 
-async def test_every_key_is_looked_at(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("relay.app.verification.KEYS_WINDOW", 2)
+async def test_every_key_is_looked_at(world: World) -> None:
     await in_every_state(world)
     await world.sql("update idempotency_keys set journal_day = '2020-02-02'")
-    (fault,) = (await verified(world)).faults
+    (fault,) = (await verified(world, keys=2)).faults
     assert (fault.kind, fault.count) == (K.KEY_WITHOUT_EVENT, await world.rows_in("idempotency_keys"))
 
 
 @pytest.mark.parametrize("window", [1, 2, 3])
-async def test_positions_are_right_however_small_the_windows_are(
-    world: World, monkeypatch: pytest.MonkeyPatch, window: int
-) -> None:
+async def test_positions_are_right_however_small_the_windows_are(world: World, window: int) -> None:
     """Numbers 2, 4 and 5 of five are gone, and an event of another day bears the 3 as well."""
-    monkeypatch.setattr("relay.app.verification.POSITIONS_WINDOW", window)
     await world.add_tenant(OTHER, OTHER_PARTITION)
     await world.append(*(event() for _ in range(5)))
     twin = event(receipt=new_id(unix_ms=(new_id().int >> 80) - DAY_MS), partition=OTHER_PARTITION, tenant=OTHER)
@@ -381,7 +377,7 @@ async def test_positions_are_right_however_small_the_windows_are(
     await world.sql("update journal_heads set next_number = 1 where partition = $1", OTHER_PARTITION)
     await world.sql("delete from receipts where id in (select receipt_id from journal where number in (2, 4, 5))")
     await world.sql("delete from journal where number in (2, 4, 5)")
-    found = await verified(world)
+    found = await verified(world, positions=window)
     assert await faults_of(found) == {
         K.MISSING_POSITION: (3, ("p06:2", "p06:4-p06:5")),
         K.DUPLICATE_POSITION: (1, ("p06:3",)),

@@ -8,7 +8,6 @@ from contextlib import asynccontextmanager, suppress
 
 import pytest
 
-from relay.store import wakeups
 from relay.store.faults import StoreUnavailable
 from relay.store.wakeups import WakeupListener, WakeupSender
 from tests.store.world import World
@@ -63,22 +62,19 @@ async def test_a_wake_up_reaches_every_listener(world: World, database_dsn: str)
         await second.hears(2)
 
 
-async def test_a_link_that_dies_without_a_word_is_noticed(database_dsn: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(wakeups, "QUIET_SECONDS", 0.1)
-    monkeypatch.setattr(wakeups, "ANSWER_SECONDS", 0.5)
-    async with Link(database_dsn) as link, listening(link.dsn, Ear()) as task:
-        link.freeze()
+async def test_a_link_that_dies_without_a_word_is_noticed(database_dsn: str) -> None:
+    async with Link(database_dsn) as link, asyncio.timeout(LIMIT_SECONDS):
         with pytest.raises(StoreUnavailable):
-            async with asyncio.timeout(LIMIT_SECONDS):
-                await task
+            await WakeupListener(link.dsn, name="ear", quiet_seconds=0.05, answer_seconds=0.3).listen(link.freeze)
 
 
-async def test_a_connection_on_which_nothing_happens_is_known_to_live(
-    database_dsn: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(wakeups, "QUIET_SECONDS", 0.05)
+async def test_a_connection_on_which_nothing_happens_is_known_to_live(database_dsn: str) -> None:
     woken, answered = Ear(), Ear()
-    task = asyncio.create_task(WakeupListener(database_dsn, name="ear").listen(woken, answered))
+    task = asyncio.create_task(
+        WakeupListener(database_dsn, name="ear", quiet_seconds=0.05, answer_seconds=LIMIT_SECONDS).listen(
+            woken, answered
+        )
+    )
     await answered.hears(3)
     assert woken.heard == 1, "an answer is no wake-up"
     task.cancel()

@@ -30,14 +30,14 @@ def nobody(_: int, __: int) -> None:
     """Watches no progress."""
 
 
-async def verified(world: World, *, window: int = 256, tell: Tell = nobody) -> Verification:
+async def verified(world: World, *, window: int = 256, tell: Tell = nobody, **pace: int) -> Verification:
     """What a walk finds, in windows of so many rows."""
-    return await walk(Verifying(world.database), window=window, tell=tell)
+    return await walk(Verifying(world.database), window=window, tell=tell, **pace)
 
 
-async def walk(store: Verifying, *, window: int = 256, tell: Tell = nobody) -> Verification:
+async def walk(store: Verifying, *, window: int = 256, tell: Tell = nobody, **pace: int) -> Verification:
     """The same, by somebody who asks in a way of its own."""
-    return await Walk(store, clock=time.monotonic, tell=tell, pace=Pace(window=window, most=window)).run()
+    return await Walk(store, clock=time.monotonic, tell=tell, pace=Pace(window=window, most=window, **pace)).run()
 
 
 def kinds(found: Verification) -> set[FaultKind]:
