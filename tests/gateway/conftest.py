@@ -14,3 +14,10 @@ async def world(database_dsn: str) -> AsyncIterator[World]:
     """A gateway over a fresh database."""
     async with World.over(database_dsn) as made:
         yield made
+
+
+@pytest.fixture
+async def shared_world(shared_dsn: str) -> AsyncIterator[World]:
+    """A gateway on the module's database, for tests that store nothing."""
+    async with World.over(shared_dsn) as made:
+        yield made

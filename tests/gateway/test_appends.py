@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from dataclasses import replace
 
 import asyncpg
 import pytest
 
 from relay.domain.telemetry import AppendCommitted
-from relay.gateway import appender, pacing
+from relay.gateway import pacing
 from relay.store.database import Database
 from relay.store.faults import DataRefused, StoreUnavailable
 from relay.store.journal import Journal
@@ -17,6 +18,7 @@ from relay.store.wakeups import CHANNEL, WakeupListener, WakeupSender
 from tests.gateway.world import World, event
 from tests.support.asgi import Reply
 from tests.support.said import said
+from tests.support.world import real_ambient
 
 
 async def posted_while_held(
@@ -38,43 +40,41 @@ async def test_what_arrives_while_an_append_is_under_way_shares_the_next_one(wor
     assert [committed.events for committed in world.ear.of(AppendCommitted)] == [1, 20]
 
 
-async def test_behind_an_append_for_many_the_next_one_lets_more_join(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(pacing, "LONGEST_SECONDS", 2.0)
-    now = world.gateway.ambient.monotonic()
-    world.gateway.appender._pace.ended(now - 2.0, now, pacing.CROWD)
-    posts = []
-    for number in range(3):
-        posts.append(asyncio.create_task(world.post()))
-        await world.until_waiting(number + 1, posts)
-    assert {(await each).status for each in posts} == {202}
-    assert [committed.events for committed in world.ear.of(AppendCommitted)] == [3]
+async def test_behind_an_append_for_many_the_next_one_lets_more_join(database_dsn: str) -> None:
+    all_joined = asyncio.Event()
+    ambient = replace(real_ambient(), monotonic=lambda: 100.0, sleep=lambda _: all_joined.wait())
+    async with World.over(database_dsn, ambient=ambient) as world:
+        world.gateway.appender._pace.ended(99.0, 100.0, pacing.CROWD)
+        posts = []
+        for number in range(3):
+            posts.append(asyncio.create_task(world.post()))
+            await world.until_waiting(number + 1, posts)
+        all_joined.set()
+        assert {(await each).status for each in posts} == {202}
+        assert [committed.events for committed in world.ear.of(AppendCommitted)] == [3]
 
 
-async def test_whoever_waits_for_more_when_the_time_to_stop_is_over_is_told(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(pacing, "LONGEST_SECONDS", 60.0)
-    now = world.gateway.ambient.monotonic()
-    world.gateway.appender._pace.ended(now - 60.0, now, pacing.CROWD)
-    post = asyncio.create_task(world.post())
-    await world.until_waiting(1, [post])
-    assert await world.gateway.appender.drain(0.1) == 1
-    assert (await post).code == "draining"
-    assert await world.count("journal") == 0
-
-
-async def test_a_gateway_that_stops_lets_nobody_wait_for_more(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(pacing, "LONGEST_SECONDS", 60.0)
-    async with world.appends_held():
-        first, more = await posted_while_held(world, 1)
+async def test_whoever_waits_for_more_when_the_time_to_stop_is_over_is_told(database_dsn: str) -> None:
+    async with World.over(database_dsn, pacing_seconds=60.0) as world:
         now = world.gateway.ambient.monotonic()
-        stopping = asyncio.create_task(world.gateway.appender.drain(30.0))
-        await asyncio.sleep(0)
         world.gateway.appender._pace.ended(now - 60.0, now, pacing.CROWD)
-    assert await stopping == 0
-    assert {(await each).status for each in (first, *more)} == {202}
+        post = asyncio.create_task(world.post())
+        await world.until_waiting(1, [post])
+        assert await world.gateway.appender.drain(0.1) == 1
+        assert (await post).code == "draining"
+        assert await world.count("journal") == 0
+
+
+async def test_a_gateway_that_stops_lets_nobody_wait_for_more(database_dsn: str) -> None:
+    async with World.over(database_dsn, pacing_seconds=60.0) as world:
+        async with world.appends_held():
+            first, more = await posted_while_held(world, 1)
+            now = world.gateway.ambient.monotonic()
+            stopping = asyncio.create_task(world.gateway.appender.drain(30.0))
+            await asyncio.sleep(0)
+            world.gateway.appender._pace.ended(now - 60.0, now, pacing.CROWD)
+        assert await stopping == 0
+        assert {(await each).status for each in (first, *more)} == {202}
 
 
 async def test_positions_follow_the_order_in_which_events_came(world: World) -> None:
@@ -106,20 +106,18 @@ async def test_past_its_bound_a_gateway_says_no_at_once(database_dsn: str) -> No
         assert await world.count("journal") == 4
 
 
-async def test_past_its_bytes_a_gateway_says_no_at_once(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(appender, "MOST_WAITING_BYTES", 1_000)
-    async with world.appends_held():
-        first, more = await posted_while_held(world, 3, x="x" * 600)
-        assert sorted(each.done() for each in more) == [False, True, True]
-    statuses = sorted([(await each).status for each in (first, *more)])
-    assert statuses == [202, 202, 503, 503]
+async def test_past_its_bytes_a_gateway_says_no_at_once(database_dsn: str) -> None:
+    async with World.over(database_dsn, waiting_bytes=1_000) as world:
+        async with world.appends_held():
+            first, more = await posted_while_held(world, 3, x="x" * 600)
+            assert sorted(each.done() for each in more) == [False, True, True]
+        statuses = sorted([(await each).status for each in (first, *more)])
+        assert statuses == [202, 202, 503, 503]
 
 
-async def test_an_event_larger_than_what_may_wait_is_taken_when_nobody_waits(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(appender, "MOST_WAITING_BYTES", 10)
-    assert (await world.post()).status == 202
+async def test_an_event_larger_than_what_may_wait_is_taken_when_nobody_waits(database_dsn: str) -> None:
+    async with World.over(database_dsn, waiting_bytes=10) as world:
+        assert (await world.post()).status == 202
 
 
 async def test_a_database_that_is_away_is_a_503_that_asks_to_come_back(
@@ -216,7 +214,7 @@ async def test_an_event_that_goes_nowhere_wakes_nobody(world: World) -> None:
 
 
 async def test_sixty_four_posts_pass_a_session_that_listens_and_sleeps_in_a_transaction(world: World) -> None:
-    """Case C103: such a session keeps the server's queue of notifications from being emptied; no append notifies."""
+    """Such a session keeps the server's queue of notifications from being emptied; no append notifies."""
     await world.subscribe()
     sleeper = await asyncpg.connect(world.dsn)
     try:
@@ -239,7 +237,7 @@ FULL = DataRefused("the database refused a write: too many notifications in the 
 async def test_a_wake_up_that_fails_harms_no_event_and_the_next_one_is_sent(
     world: World, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture, fault: Exception
 ) -> None:
-    """Case C103. Refused is what a server says whose queue of notifications is full."""
+    """Refused is what a server says whose queue of notifications is full."""
     sent: list[int] = []
 
     async def send(_sender: WakeupSender) -> None:

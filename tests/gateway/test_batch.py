@@ -153,7 +153,7 @@ async def test_a_batch_that_is_sent_again_is_answered_byte_for_byte(world: World
 
 
 async def test_an_event_of_a_batch_and_a_request_of_its_own_share_a_name(world: World) -> None:
-    """Case C56, from a batch: the same type and bytes are the same request, anything else is another one."""
+    """The same type and bytes are the same request, anything else is another one."""
     body = event()
     single = await world.post(body, KEY)
     same, other = element(event_id="order-17", payload=body), element(event_id="order-17", payload=body + b" ")
@@ -167,7 +167,7 @@ async def test_an_event_of_a_batch_and_a_request_of_its_own_share_a_name(world: 
 
 
 async def test_batches_of_the_same_names_at_once_in_two_processes_are_one_event_each(world: World) -> None:
-    """Case C55, from batches: whoever wins, every answer for a name is the same."""
+    """Whoever wins, every answer for a name is the same."""
     elements = [element(event_id=f"order-{n}") for n in range(40)]
     async with World.over(world.dsn) as other:
         posts = [each.post_batch(elements if n % 2 else elements[::-1]) for n in range(5) for each in (world, other)]
@@ -229,13 +229,13 @@ async def test_headers_of_the_request_are_of_each_event(world: World) -> None:
     ],
 )  # fmt: skip
 async def test_a_refused_batch_leaves_nothing_but_its_count(
-    world: World, headers: list[tuple[str, str]], body: bytes, status: int, code: str, counted: RejectReason
+    shared_world: World, headers: list[tuple[str, str]], body: bytes, status: int, code: str, counted: RejectReason
 ) -> None:
-    reply = await world.request(headers=headers, body=body, path=BATCH_PATH)
+    reply = await shared_world.request(headers=headers, body=body, path=BATCH_PATH)
     assert (reply.status, reply.code) == (status, code)
-    assert await world.stored_nothing()
-    assert world.ear.of(RequestRefused) == [RequestRefused(counted)]
-    assert len(world.ear.of(RequestServed)) == 1
+    assert await shared_world.stored_nothing()
+    assert shared_world.ear.of(RequestRefused) == [RequestRefused(counted)]
+    assert len(shared_world.ear.of(RequestServed)) == 1
 
 
 async def test_a_batch_of_exactly_the_limit_is_accepted_chunked_too(world: World) -> None:
@@ -250,8 +250,8 @@ async def test_a_batch_of_exactly_the_limit_is_accepted_chunked_too(world: World
 
 
 @pytest.mark.parametrize("method", ["GET", "PUT", "DELETE", "HEAD", "OPTIONS"])
-async def test_only_post_is_allowed(world: World, method: str) -> None:
-    reply = await world.request(method, path=BATCH_PATH)
+async def test_only_post_is_allowed(shared_world: World, method: str) -> None:
+    reply = await shared_world.request(method, path=BATCH_PATH)
     assert (reply.status, reply.code, reply.headers["allow"]) == (405, "method_not_allowed", "POST")
 
 

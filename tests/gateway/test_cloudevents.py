@@ -78,7 +78,7 @@ async def test_an_escaped_character_of_two_halves_is_one_beside_a_half(world: Wo
 
 @pytest.mark.parametrize("mode", [binary, structured])
 async def test_source_and_id_are_the_idempotency_key(world: World, mode: Any) -> None:
-    """Case C56: the same pair is the same event, with other bytes a conflict; no other pair is."""
+    """The same pair is the same event, with other bytes a conflict; no other pair is."""
     first, again = await mode(world), await mode(world)
     assert (again.status, again.body) == (202, first.body)
     assert again.headers["relay-idempotent-replay"] == "true"
@@ -157,20 +157,20 @@ async def test_with_a_type_in_the_header_a_format_that_is_not_read_is_bytes_like
     ],
 )
 async def test_a_refused_event_leaves_nothing_but_its_count(
-    world: World, content_type: str, code: str, counted: RejectReason
+    shared_world: World, content_type: str, code: str, counted: RejectReason
 ) -> None:
-    reply = await binary(world, b"{}", content_type, ce_source=None)
+    reply = await binary(shared_world, b"{}", content_type, ce_source=None)
     assert reply.code == code
-    assert await world.stored_nothing()
-    assert world.ear.of(RequestRefused) == [RequestRefused(counted)]
+    assert await shared_world.stored_nothing()
+    assert shared_world.ear.of(RequestRefused) == [RequestRefused(counted)]
 
 
 @pytest.mark.parametrize("name", ["id", "source", "type", "subject"])
 @pytest.mark.parametrize("value", [3, True])
 async def test_what_is_text_by_the_specification_is_not_taken_from_a_number(
-    world: World, name: str, value: object
+    shared_world: World, name: str, value: object
 ) -> None:
-    reply = await structured(world, **{name: value})
+    reply = await structured(shared_world, **{name: value})
     assert (reply.status, reply.code) == (400, "malformed")
 
 

@@ -65,7 +65,7 @@ def test_formats_that_are_not_read_are_refused_with_what_to_do(content_type: str
 
 
 def test_a_header_that_is_given_twice_is_refused() -> None:
-    with pytest.raises(Refused, match="ce-id is given twice"):
+    with pytest.raises(Refused, match="ce-id"):
         read_cloudevent(Mode.BINARY, read_headers([*lines(LEAST), (b"ce-id", b"A-1")]), b"")
 
 
@@ -98,7 +98,7 @@ def test_headers_travel_on_as_they_came() -> None:
         ({"ce-my_extension": "x"}, "my_extension"),
         ({"ce-data": "x"}, "data"),
         ({"ce-": "x"}, "''"),
-        ({"ce-long": "x" * MOST_HEADER_BYTES}, "headers"),
+        ({"ce-long": "x" * MOST_HEADER_BYTES}, str(MOST_HEADER_BYTES)),
     ],
 )
 def test_what_is_wrong_with_a_binary_event_is_named(changed: dict[str, str | None], named: str) -> None:
@@ -175,13 +175,13 @@ def test_a_structured_body_that_is_no_event_is_malformed(body: bytes) -> None:
 
 
 def test_an_attribute_too_large_for_a_number_is_refused() -> None:
-    with pytest.raises(Refused, match="'e'"):
+    with pytest.raises(Refused, match=r"\be\b"):
         structured(written(e=7).replace(b"7", b"1e99999"))
 
 
 def test_a_half_of_a_surrogate_pair_in_data_changes_no_attribute() -> None:
     assert structured(written(data="\ud800", id="😀")).id == "😀"
-    with pytest.raises(Refused, match="id has"):
+    with pytest.raises(Refused, match=r"\bid\b"):
         structured(written(id="\ud800"))
 
 

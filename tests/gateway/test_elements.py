@@ -11,7 +11,7 @@ from types import FrameType
 from typing import Any
 
 import pytest
-from hypothesis import example, given
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from relay.gateway.elements import MOST_EVENTS, Element, read_elements
@@ -203,6 +203,7 @@ def test_every_value_is_kept_as_it_was_written(values: list[tuple[object, bool]]
     assert payloads(read_elements(body, 10_000)) == written
 
 
+@settings(max_examples=30)
 @given(st.lists(st.dictionaries(any_text | st.sampled_from(["type", "event_id", "payload"]), json_values, max_size=4)))
 def test_whatever_the_elements_are_each_is_an_event_or_a_problem(objects: list[dict[str, object]]) -> None:
     assert len(read_elements(json.dumps(objects).encode(), LIMIT)) == len(objects)

@@ -56,7 +56,7 @@ async def written(world: World, event_type: str = "order.made") -> int:
 async def test_a_name_whose_time_is_over_names_a_new_event_and_repeats_that_one_from_then_on(
     world: World, way: Way
 ) -> None:
-    """Case C60: exactly two events, the third request is answered with the second one's body."""
+    """Exactly two events, the third request is answered with the second one's body."""
     first = await way(world, "order.made", "k", PAYLOAD)
     await world.sql("update idempotency_keys set expires_at = now() - interval '1 second'")
     second = await way(world, "order.made", "k", PAYLOAD)
@@ -68,14 +68,12 @@ async def test_a_name_whose_time_is_over_names_a_new_event_and_repeats_that_one_
 
 
 @every_way
-@pytest.mark.parametrize("changed", [b'{"n": 2}', b'{"n":1}', b'{"m": 0, "n": 1}'])
-async def test_a_name_with_other_bytes_is_a_conflict_whatever_the_bytes_mean(
-    world: World, way: Way, changed: bytes
-) -> None:
-    """Case C56: another value, other white space and other members are other requests alike."""
+async def test_a_name_with_other_bytes_is_a_conflict_whatever_the_bytes_mean(world: World, way: Way) -> None:
+    """Another value, other white space and other members are other requests alike."""
     first = await way(world, "order.made", "k", PAYLOAD)
-    other = await way(world, "order.made", "k", changed)
-    assert (other["status"], other["code"]) == (409, "idempotency_key_reused")
+    for changed in [b'{"n": 2}', b'{"n":1}', b'{"m": 0, "n": 1}']:
+        other = await way(world, "order.made", "k", changed)
+        assert (other["status"], other["code"]) == (409, "idempotency_key_reused"), changed
     assert await way(world, "order.made", "k", PAYLOAD) == first
     assert await written(world) == 1
 
@@ -103,7 +101,7 @@ WANTED = {
 async def test_an_event_goes_to_each_endpoint_once_whose_patterns_match_as_they_are_written(
     world: World, way: Way
 ) -> None:
-    """Case C161: no character but the star has a meaning, case counts, and a repeated match is one delivery."""
+    """No character but the star has a meaning, case counts, and a repeated match is one delivery."""
     for name, patterns in SUBSCRIPTIONS.items():
         await world.subscribe(*patterns, name=name)
     for event_type, wanted in WANTED.items():
@@ -119,7 +117,7 @@ def sized(size: int) -> bytes:
 
 @pytest.mark.parametrize("way", WAYS[:3], ids=lambda way: way.__name__)
 async def test_a_payload_may_have_exactly_the_limit_in_bytes(world: World, way: Way) -> None:
-    """Case C162: a byte more is refused, with the limit in the answer; what is taken is never cut."""
+    """A byte more is refused, with the limit in the answer; what is taken is never cut."""
     for size in (MAX_PAYLOAD_BYTES - 1, MAX_PAYLOAD_BYTES):
         answer = await way(world, "order.made", str(size), sized(size))
         assert answer["event_id"] == str(size)

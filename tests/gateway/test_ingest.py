@@ -39,7 +39,7 @@ async def test_a_202_says_what_became_of_the_event(world: World) -> None:
     assert answer.pop("durability") == {"confirmed": 1, "of": 1}
     assert answer.pop("journal_pos") == "p06:1"
     received = datetime.fromisoformat(answer.pop("received_at"))
-    assert timedelta(milliseconds=-1) < received - before < timedelta(seconds=10)
+    assert timedelta(milliseconds=-1) < received - before <= datetime.now(UTC) - before
     receipt = ids.parse(ids.RECEIPT, answer.pop("receipt_id"))
     assert ids.unix_ms(receipt) == received.timestamp() * 1000
     assert ids.parse(ids.EVENT, answer.pop("event_id")) == receipt
@@ -128,13 +128,13 @@ async def test_the_key_of_a_request_is_the_events_id(world: World) -> None:
     ],
 )
 async def test_a_refused_event_leaves_nothing_but_its_count(
-    world: World, headers: list[tuple[str, str]], body: bytes, status: int, code: str, counted: RejectReason
+    shared_world: World, headers: list[tuple[str, str]], body: bytes, status: int, code: str, counted: RejectReason
 ) -> None:
-    reply = await world.request(headers=headers, body=body)
+    reply = await shared_world.request(headers=headers, body=body)
     assert (reply.status, reply.code) == (status, code)
-    assert await world.stored_nothing()
-    assert world.ear.of(RequestRefused) == [RequestRefused(counted)]
-    assert len(world.ear.of(RequestServed)) == 1
+    assert await shared_world.stored_nothing()
+    assert shared_world.ear.of(RequestRefused) == [RequestRefused(counted)]
+    assert len(shared_world.ear.of(RequestServed)) == 1
 
 
 async def test_faults_are_told_in_the_order_of_the_checks(world: World) -> None:
@@ -162,8 +162,8 @@ async def test_a_payload_of_exactly_the_limit_is_accepted(world: World) -> None:
 
 
 @pytest.mark.parametrize("method", ["GET", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"])
-async def test_only_post_is_allowed(world: World, method: str) -> None:
-    reply = await world.request(method)
+async def test_only_post_is_allowed(shared_world: World, method: str) -> None:
+    reply = await shared_world.request(method)
     assert (reply.status, reply.code, reply.headers["allow"]) == (405, "method_not_allowed", "POST")
 
 

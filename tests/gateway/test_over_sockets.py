@@ -85,12 +85,13 @@ async def test_a_chunked_event_is_taken(world: World) -> None:
         assert (await each.answer())[0] == 202
 
 
-@pytest.mark.parametrize(("head", "limit"), [(HEAD, MAX_PAYLOAD_BYTES), (BATCH_HEAD, MAX_BATCH_BYTES)])
+@pytest.mark.parametrize(
+    ("head", "limit"), [(HEAD, MAX_PAYLOAD_BYTES), pytest.param(BATCH_HEAD, MAX_BATCH_BYTES, marks=pytest.mark.slow)]
+)
 async def test_a_never_ending_body_is_refused_soon_after_the_limit_and_the_connection_closed(
-    world: World, head: str, limit: int
+    shared_world: World, head: str, limit: int
 ) -> None:
-    """Case C149."""
-    async with client(world) as each:
+    async with client(shared_world) as each:
         await each.send(head.encode(), b"Transfer-Encoding: chunked\r\n\r\n")
         sent = 0
         answering = asyncio.create_task(each.answer())
@@ -102,19 +103,19 @@ async def test_a_never_ending_body_is_refused_soon_after_the_limit_and_the_conne
         assert (status, headers["connection"]) == (413, "close")
         assert sent < limit + 8 * 1024 * 1024
         assert await each.is_closed()
-    assert await world.stored_nothing()
+    assert await shared_world.stored_nothing()
 
 
 @pytest.mark.parametrize(("head", "limit"), [(HEAD, MAX_PAYLOAD_BYTES), (BATCH_HEAD, MAX_BATCH_BYTES)])
 async def test_a_body_that_is_announced_too_large_is_refused_before_it_is_sent(
-    world: World, head: str, limit: int
+    shared_world: World, head: str, limit: int
 ) -> None:
-    async with client(world) as each:
+    async with client(shared_world) as each:
         announced = f"Content-Length: {limit + 1}\r\nExpect: 100-continue\r\n\r\n"
         await each.send(head.encode(), announced.encode())
         status, headers, _ = await each.answer()
         assert (status, headers["connection"]) == (413, "close")
-    assert await world.stored_nothing()
+    assert await shared_world.stored_nothing()
 
 
 async def test_a_batch_comes_in_chunks_that_part_a_payload(world: World) -> None:
@@ -128,7 +129,6 @@ async def test_a_batch_comes_in_chunks_that_part_a_payload(world: World) -> None
 
 
 async def test_an_endless_form_is_refused_for_its_content_type(world: World) -> None:
-    """Case C151."""
     head = HEAD.replace("application/json", "multipart/form-data; boundary=zz")
     async with client(world) as each:
         await each.send(head.encode(), b"Transfer-Encoding: chunked\r\n\r\n", chunk(b"no boundary\r\n" * 500))
@@ -147,13 +147,13 @@ async def test_a_client_that_leaves_within_its_body_leaves_nothing_behind(world:
 @pytest.mark.parametrize(
     "line", ["Content-Length: 5\r\nTransfer-Encoding: chunked", "Content-Length: -1", "Content-Length: 5, 5"]
 )
-async def test_a_length_that_contradicts_itself_is_no_request(world: World, line: str) -> None:
-    """Case C149: a length beside chunks is nobody's to choose between."""
-    async with client(world) as each:
+async def test_a_length_that_contradicts_itself_is_no_request(shared_world: World, line: str) -> None:
+    """A length beside chunks is nobody's to choose between."""
+    async with client(shared_world) as each:
         await each.send(HEAD.encode(), f"{line}\r\n\r\n".encode(), chunk(event()), b"0\r\n\r\n")
         assert (await each.answer())[0] == 400
         assert await each.is_closed()
-    assert await world.stored_nothing()
+    assert await shared_world.stored_nothing()
 
 
 async def test_a_chunk_that_breaks_the_rules_is_answered_though_the_event_is_not_whole(world: World) -> None:

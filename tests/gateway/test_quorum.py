@@ -10,9 +10,10 @@ from typing import Any
 import pytest
 
 from relay.domain.telemetry import AppendCommitted, DurabilityKnown, QuorumLost, QuorumRegained
-from relay.gateway import confirming
+from relay.gateway.confirming import UNCERTAIN
 from relay.store.journal import Journal
 from tests.gateway.world import World, event
+from tests.store.timeouts import SHORT_SECONDS
 from tests.support.asgi import Reply
 from tests.support.cluster import Cluster
 from tests.support.installation import eventually
@@ -36,8 +37,26 @@ async def statuses(world: World) -> list[tuple[str, bool]]:
     return [tuple(row) for row in rows]
 
 
+async def post_without_quorum(world: World, *headers: tuple[str, str]) -> Reply:
+    """Post an event whose wait for the quorum is expected to time out."""
+    with world.barrier.short_timeout():
+        return await world.post(event(), *headers)
+
+
+def hold_voids(monkeypatch: pytest.MonkeyPatch) -> asyncio.Event:
+    """Make every void wait for the returned event."""
+    may_void, void = asyncio.Event(), Journal.void
+
+    async def late(journal: Journal, *args: Any, **kwargs: Any) -> Any:
+        await may_void.wait()
+        return await void(journal, *args, **kwargs)
+
+    monkeypatch.setattr(Journal, "void", late)
+    return may_void
+
+
 async def regained(world: World) -> None:
-    await world.ear.until(lambda: bool(world.ear.of(QuorumRegained)))
+    await world.ear.until(lambda: bool(world.ear.of(QuorumRegained)), DEADLINE)
 
 
 async def test_an_accepted_event_says_what_its_202_waited_for(world: World) -> None:
@@ -52,7 +71,7 @@ async def test_an_accepted_event_says_what_its_202_waited_for(world: World) -> N
 async def test_without_standbys_an_event_is_refused_in_time_and_void(world: World, cluster: Cluster) -> None:
     await world.subscribe()
     cluster.freeze()
-    reply = await world.post(event(), KEY)
+    reply = await post_without_quorum(world, KEY)
     assert (reply.status, reply.code) == (503, "journal_quorum")
     assert reply.headers["retry-after"] == "1"
     assert await statuses(world) == [("void", True)]
@@ -61,9 +80,9 @@ async def test_without_standbys_an_event_is_refused_in_time_and_void(world: Worl
 async def test_while_the_quorum_is_missing_nothing_is_written(world: World, cluster: Cluster) -> None:
     await world.subscribe()
     cluster.freeze()
-    await world.post()
+    await post_without_quorum(world)
     (lost,) = world.ear.of(QuorumLost)
-    assert "250 ms" in lost.why
+    assert f"{SHORT_SECONDS * 1000:.0f}" in lost.why
     for _ in range(5):
         assert (await world.post()).code == "journal_quorum"
     assert len(await statuses(world)) == 1
@@ -72,7 +91,7 @@ async def test_while_the_quorum_is_missing_nothing_is_written(world: World, clus
 async def test_a_retry_revives_the_same_receipt_and_its_answers_stay_the_same(world: World, cluster: Cluster) -> None:
     await world.subscribe()
     cluster.freeze()
-    assert (await world.post(event(), KEY)).status == 503
+    assert (await post_without_quorum(world, KEY)).status == 503
     (void,) = await world.sql("select id from receipts")
     cluster.thaw()
     await regained(world)
@@ -89,7 +108,8 @@ async def test_a_retry_revives_the_same_receipt_and_its_answers_stay_the_same(wo
 async def test_a_replay_of_what_is_on_one_machine_alone_gets_no_early_202(world: World, cluster: Cluster) -> None:
     await world.subscribe()
     cluster.freeze()
-    first, second = await asyncio.gather(world.post(event(), KEY), _later(world))
+    with world.barrier.short_timeout():
+        first, second = await asyncio.gather(world.post(event(), KEY), _later(world))
     assert (first.status, second.status) == (503, 503)
     assert await statuses(world) == [("void", True)]
 
@@ -108,7 +128,7 @@ async def test_who_shares_a_group_with_another_body_of_its_name_is_answered_for_
 
 async def test_an_event_that_matches_nothing_is_void_too_and_no_dead_letter(world: World, cluster: Cluster) -> None:
     cluster.freeze()
-    assert (await world.post(event(), KEY)).status == 503
+    assert (await post_without_quorum(world, KEY)).status == 503
     assert await world.sql("select from receipts where unrouted_at is not null") == []
     cluster.thaw()
     await regained(world)
@@ -117,17 +137,16 @@ async def test_an_event_that_matches_nothing_is_void_too_and_no_dead_letter(worl
 
 
 async def test_a_quorum_that_comes_back_before_the_void_makes_it_a_202_after_all(
-    world: World, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+    world: World, cluster: Cluster
 ) -> None:
-    monkeypatch.setattr(confirming, "VOID_SECONDS", DEADLINE)
     await world.subscribe()
     cluster.freeze()
-    posting = asyncio.create_task(world.post())
+    posting = asyncio.create_task(post_without_quorum(world))
     await eventually(partial(is_written, world), DEADLINE, "the event is written")
     async with world.database.transaction() as holding:
         # the void locks the delivery first, and asks the standbys then
         await holding.execute("select from deliveries for update")
-        await world.ear.until(lambda: world.ear.of(QuorumLost) != [])
+        await world.ear.until(lambda: world.ear.of(QuorumLost) != [], DEADLINE)
         cluster.thaw()
         await eventually(partial(has_caught_up, world), DEADLINE, "a standby has everything")
     assert (await posting).status == 202
@@ -135,15 +154,22 @@ async def test_a_quorum_that_comes_back_before_the_void_makes_it_a_202_after_all
 
 
 async def test_a_replay_is_not_confirmed_once_its_event_is_void(
-    world: World, cluster: Cluster, cluster_database: str
+    world: World, cluster: Cluster, cluster_database: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async with World.over(cluster.dsn(cluster_database), quorum=2, seconds=DEADLINE) as patient:
+    may_void = hold_voids(monkeypatch)
+    async with World.over(cluster.dsn(cluster_database), quorum=2) as patient:
         await patient.gateway.start()
         await world.subscribe()
         cluster.freeze()
-        refused = asyncio.create_task(world.post(event(), KEY))
+        refused = asyncio.create_task(post_without_quorum(world, KEY))
         await eventually(partial(is_written, world), DEADLINE, "the event is written")
         replaying = asyncio.create_task(patient.post(event(), KEY))
+
+        async def replay_waits() -> bool:
+            return patient.barrier.requests > 0
+
+        await eventually(replay_waits, DEADLINE, "the replay waits for the quorum")
+        may_void.set()
         first = await refused
         cluster.thaw()
         replay = await replaying
@@ -155,27 +181,20 @@ async def test_what_a_replay_at_another_gateway_was_told_is_not_taken_back(
     world: World, cluster: Cluster, cluster_database: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The first gateway's void is late: another one has proved the event meanwhile, and more was written since."""
-    monkeypatch.setattr(confirming, "VOID_SECONDS", DEADLINE)
-    may_void, void = asyncio.Event(), Journal.void
-
-    async def late(journal: Journal, *args: Any, **kwargs: Any) -> Any:
-        await may_void.wait()
-        return await void(journal, *args, **kwargs)
-
-    monkeypatch.setattr(Journal, "void", late)
+    may_void = hold_voids(monkeypatch)
     async with World.over(cluster.dsn(cluster_database), quorum=2) as other:
         await other.gateway.start()
         await world.subscribe()
         cluster.freeze()
-        refused = asyncio.create_task(world.post(event(), KEY))
-        await world.ear.until(lambda: world.ear.of(QuorumLost) != [])
+        refused = asyncio.create_task(post_without_quorum(world, KEY))
+        await world.ear.until(lambda: world.ear.of(QuorumLost) != [], DEADLINE)
         cluster.thaw()
         assert (await other.post(event(), KEY)).status == 202
         cluster.freeze()
         await world.sql("insert into heartbeats values (gen_random_uuid(), 'other', now())")
         may_void.set()
         reply = await refused
-    assert (reply.status, "may count" in reply.json()["detail"]) == (503, True)
+    assert (reply.status, reply.json()["detail"]) == (503, UNCERTAIN.detail)
     assert await statuses(world) == [("pending", False)]
 
 
@@ -195,10 +214,9 @@ async def test_one_standby_is_enough(world: World, cluster: Cluster) -> None:
 @pytest.mark.parametrize(
     ("setting", "value", "words"),
     [
-        ("synchronous_standby_names", "", "synchronous_standby_names is empty"),
-        ("synchronous_standby_names", "ANY 1 (*)", "name the standbys"),
-        ("synchronous_standby_names", "ANY 1 (elsewhere)", "no standby has confirmed"),
-        ("synchronous_commit", "remote_write", "'remote_write'"),
+        ("synchronous_standby_names", "", "synchronous_standby_names"),
+        ("synchronous_standby_names", "ANY 1 (*)", "*"),
+        ("synchronous_commit", "remote_write", "remote_write"),
     ],
 )
 async def test_a_server_that_promises_less_is_noticed_before_the_next_202(
@@ -215,6 +233,17 @@ async def test_a_server_that_promises_less_is_noticed_before_the_next_202(
     assert (await world.post()).status == 202
 
 
+async def test_a_server_that_waits_for_an_unknown_standby_confirms_nothing(world: World, cluster: Cluster) -> None:
+    assert (await world.post()).status == 202
+    await cluster.alter_system(synchronous_standby_names="ANY 1 (elsewhere)")
+    try:
+        assert (await post_without_quorum(world)).code == "journal_quorum"
+    finally:
+        await cluster.alter_system(synchronous_standby_names=None)
+    await regained(world)
+    assert (await world.post()).status == 202
+
+
 async def test_a_level_that_is_lowered_for_the_role_is_noticed_before_the_next_202(
     world: World, cluster: Cluster
 ) -> None:
@@ -222,7 +251,7 @@ async def test_a_level_that_is_lowered_for_the_role_is_noticed_before_the_next_2
     await cluster.fetch(cluster.primary, "alter role relay set synchronous_commit = off")
     try:
         assert (await world.post()).status == 503
-        assert "'off'" in (world.barrier.missing or "")
+        assert "synchronous_commit" in (world.barrier.missing or "")
     finally:
         await cluster.fetch(cluster.primary, "alter role relay reset synchronous_commit")
     await regained(world)

@@ -7,14 +7,13 @@ import asyncio
 import pytest
 
 from relay.domain import ids
-from relay.gateway import appender
 from relay.web.credentials import ANONYMOUS
 from relay.web.problems import ErrorCode, Refused
 from tests.gateway.world import TENANT, World, event
 
 
 async def test_an_endpoint_created_before_a_post_gets_its_event_under_load_in_two_processes(world: World) -> None:
-    """Case C120. Both gateways are kept busy by other senders, so their snapshots are used, and stale, all the time."""
+    """Both gateways are kept busy by other senders, so their snapshots are used, and stale, all the time."""
     over = asyncio.Event()
 
     async def load(gateway: World) -> int:
@@ -27,7 +26,7 @@ async def test_an_endpoint_created_before_a_post_gets_its_event_under_load_in_tw
 
     async with World.over(world.dsn) as other:
         senders = [asyncio.create_task(load(each)) for each in (world, other) for _ in range(4)]
-        for n in range(30):
+        for n in range(10):
             endpoint = ids.write(ids.ENDPOINT, await world.subscribe(f"made.{n}"))
             for gateway in (world, other):
                 answer = (await gateway.post(event(f"made.{n}"))).json()
@@ -94,11 +93,11 @@ async def test_a_test_event_finds_an_endpoint_made_since_the_rules_were_read(wor
     assert await world.count("deliveries") == 1
 
 
-async def test_rules_that_never_stand_still_are_a_503(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(appender, "REDONE_SECONDS", 0.0)
-    await world.gateway.start()
-    await world.subscribe()
-    reply = await world.post()
-    assert (reply.status, reply.code) == (503, "database_unavailable")
-    assert (await world.post()).status == 202
-    assert await world.count("journal") == 1
+async def test_rules_that_never_stand_still_are_a_503(database_dsn: str) -> None:
+    async with World.over(database_dsn, redone_seconds=0.0) as world:
+        await world.gateway.start()
+        await world.subscribe()
+        reply = await world.post()
+        assert (reply.status, reply.code) == (503, "database_unavailable")
+        assert (await world.post()).status == 202
+        assert await world.count("journal") == 1

@@ -201,27 +201,26 @@ BODIES = {
 }
 
 
-@pytest.mark.parametrize("body", BODIES.values(), ids=BODIES)
-@pytest.mark.parametrize("content_type", ["application/json", "Application/JSON", "application/json; charset=utf-8"])
-async def test_a_signature_is_over_the_bytes_as_they_came(world: World, body: bytes, content_type: str) -> None:
-    """Case C47, inbound: nothing is parsed and written again, in one piece or in many; one flipped byte is a 401."""
+async def test_a_signature_is_over_the_bytes_as_they_came(world: World) -> None:
+    """Nothing is parsed and written again, in one piece or in many; one flipped byte is a 401."""
     await keyed(world)
-    source = await world.credentials.source("hmac")
-    headers = [("Content-Type", content_type), *signed(source.name, source.secret, body)]
-    pieces = [body[at : at + 3] for at in range(0, len(body), 3)]
-    assert (await world.request(headers=headers, body=body)).status == 202
-    again = await world.request(headers=headers, body=pieces, declared=False)
-    assert (again.status, again.headers["relay-idempotent-replay"]) == (202, "true")
-    for place in (0, len(body) // 2, len(body) - 1):
-        flipped = body[:place] + bytes([body[place] ^ 1]) + body[place + 1 :]
-        assert refused(await world.request(headers=headers, body=flipped)) == (401, "signature_invalid")
-    (row,) = await world.sql("select payload from journal")
-    assert row["payload"] == body
+    for content_type in ("application/json", "Application/JSON", "application/json; charset=utf-8"):
+        source = await world.credentials.source("hmac")
+        for name, body in BODIES.items():
+            headers = [("Content-Type", content_type), *signed(source.name, source.secret, body)]
+            pieces = [body[at : at + 3] for at in range(0, len(body), 3)]
+            assert (await world.request(headers=headers, body=body)).status == 202, (content_type, name)
+            again = await world.request(headers=headers, body=pieces, declared=False)
+            assert (again.status, again.headers["relay-idempotent-replay"]) == (202, "true"), (content_type, name)
+            for place in (0, len(body) // 2, len(body) - 1):
+                flipped = body[:place] + bytes([body[place] ^ 1]) + body[place + 1 :]
+                assert refused(await world.request(headers=headers, body=flipped)) == (401, "signature_invalid"), name
+    rows = await world.sql("select payload from journal order by number")
+    assert [row["payload"] for row in rows] == [*BODIES.values()] * 3
 
 
 @pytest.mark.parametrize("body", [b"", b"a=1&b=2", bytes(range(256))])
 async def test_a_body_of_any_kind_signs_as_its_bytes_and_an_empty_one_as_empty(world: World, body: bytes) -> None:
-    """Case C47, inbound."""
     await keyed(world)
     source = await world.credentials.source("hmac")
     headers = [TYPED, ("Content-Type", "application/x-www-form-urlencoded"), *signed(source.name, source.secret, body)]
@@ -453,7 +452,7 @@ async def test_a_source_that_asks_for_two_proofs_is_proved_by_both_alone(world: 
 
 
 async def test_one_name_of_two_tenants_is_two_requests(world: World) -> None:
-    """Case C56: another tenant's K is independent, with the same body and with another."""
+    """Another tenant's K is independent, with the same body and with another."""
     await keyed(world)
     await world.credentials.tenant(B)
     ours, theirs = await world.credentials.key("ingest"), await world.credentials.key("ingest", tenant=B)
@@ -523,23 +522,30 @@ async def test_a_tenants_events_go_to_its_own_endpoints(world: World) -> None:
     assert (await world.post(event(), bearer(theirs.secret))).json()["deliveries"] == []
 
 
-@pytest.mark.parametrize(
-    "header",
-    ["Bearer", "Bearer ", "Bearer a b", "Bearer a, Bearer b", "bearer é", "Bearer " + "x" * 10_000, "Bearer nobody's"],
-)
-async def test_a_bearer_that_is_none_is_invalid(world: World, header: str) -> None:
+async def test_a_bearer_that_is_none_is_invalid(world: World) -> None:
     await keyed(world)
-    reply = await world.post(event(), ("Authorization", header))
-    assert refused(reply) == (401, "credential_invalid")
-    assert reply.headers["www-authenticate"] == 'Bearer realm="relay", error="invalid_token"'
+    headers = [
+        "Bearer",
+        "Bearer ",
+        "Bearer a b",
+        "Bearer a, Bearer b",
+        "bearer é",
+        "Bearer " + "x" * 10_000,
+        "Bearer nobody's",
+    ]
+    for header in headers:
+        reply = await world.post(event(), ("Authorization", header))
+        assert refused(reply) == (401, "credential_invalid"), header[:40]
+        assert reply.headers["www-authenticate"] == 'Bearer realm="relay", error="invalid_token"'
 
 
-@pytest.mark.parametrize("header", ["Basic YTpi", "Digest x", ""])
-async def test_another_scheme_is_as_good_as_no_credential(world: World, header: str) -> None:
+async def test_another_scheme_is_as_good_as_no_credential(world: World) -> None:
     await keyed(world)
-    reply = await world.post(event(), ("Authorization", header))
-    assert refused(reply) == (401, "credential_missing")
-    assert reply.headers["www-authenticate"] == 'Bearer realm="relay"'
+    headers = ["Basic YTpi", "Digest x", ""]
+    for header in headers:
+        reply = await world.post(event(), ("Authorization", header))
+        assert refused(reply) == (401, "credential_missing"), header[:40]
+        assert reply.headers["www-authenticate"] == 'Bearer realm="relay"'
 
 
 async def test_the_same_words_refuse_a_source_that_is_not_there_and_one_whose_signature_is_wrong(world: World) -> None:

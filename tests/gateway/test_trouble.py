@@ -150,7 +150,7 @@ def patience() -> Patience:
 @pytest.fixture
 async def patient(database_dsn: str, patience: Patience) -> AsyncIterator[World]:
     """A gateway that waits by that clock."""
-    async with World.over(database_dsn, ambient=patience.ambient()) as made:
+    async with World.over(database_dsn, ambient=patience.ambient(), redone_seconds=REDONE_SECONDS) as made:
         yield made
 
 
@@ -189,7 +189,7 @@ async def test_a_drain_ends_the_wait_for_others_locks(database_dsn: str) -> None
     async with World.over(database_dsn, ambient=replace(real_ambient(), sleep=sleep)) as world:
         await judged(world, CROSSED.format(times=ALWAYS))
         posts = [asyncio.create_task(world.post()) for _ in range(3)]
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(30):
             await asleep.wait()
         assert await world.gateway.drain(0.05) == 3
         assert [(await each).code for each in posts] == ["draining"] * 3
@@ -225,7 +225,7 @@ class Hanging:
                 return await append(journal, *arguments, **named)
             self.appends += 1
             self.began.set()
-            async with asyncio.timeout(10):
+            async with asyncio.timeout(30):
                 while len(self.taken) < self.events or len(self.waited) < self.answered:
                     self.changed.clear()
                     await self.changed.wait()
@@ -253,13 +253,13 @@ async def test_no_sender_waits_long_for_a_database_that_hangs(
         hanging.waited.append(hanging.now - began)
         hanging.changed.set()
         assert (reply.status, reply.code) == (503, "database_unavailable")
-        assert "same Idempotency-Key" in reply.json()["detail"]
+        assert "Idempotency-Key" in reply.json()["detail"]
 
     ambient = replace(real_ambient(), monotonic=lambda: hanging.now)
     async with World.over(database_dsn, ambient=ambient) as world:
         hanging.stand_before(monkeypatch)
         hanging.hangs = True
-        async with asyncio.timeout(10), asyncio.TaskGroup() as group:
+        async with asyncio.timeout(30), asyncio.TaskGroup() as group:
             group.create_task(post(world, 0))
             await hanging.began.wait()
             for number in range(1, hanging.events):

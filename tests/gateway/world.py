@@ -12,6 +12,7 @@ import time
 from collections.abc import AsyncIterator, Iterable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
+from functools import partial
 from uuid import UUID
 
 import asyncpg
@@ -22,8 +23,8 @@ from relay.domain.endpoint import EndpointConfig
 from relay.domain.schema import read_name
 from relay.domain.secret import Secret
 from relay.gateway import Gateway, IngestLimits, Rulebook, create_gateway
+from relay.gateway.appender import AppendTuning
 from relay.store.barrier import NAME as BARRIER
-from relay.store.barrier import Barrier
 from relay.store.database import Commits, Database
 from relay.store.endpoints import Endpoints
 from relay.store.journal import Journal
@@ -31,7 +32,8 @@ from relay.store.receipts import Receipts
 from relay.store.schemas import Schemas
 from relay.store.vault import Vault, new_key
 from relay.store.wakeups import WakeupSender
-from relay.web.judging import Judge
+from relay.web.judging import Judge, JudgeLimits
+from tests.store.timeouts import DEADLINE, AdjustableBarrier, until_available
 from tests.support.administration import Administration, senders_of
 from tests.support.asgi import Reply, call
 from tests.support.installation import eventually
@@ -43,6 +45,7 @@ BATCH_PATH = "/v1/events/batch"
 JSON = ("Content-Type", "application/json")
 MAX_PAYLOAD_BYTES = 65_536
 MAX_BATCH_BYTES = 262_144
+JUDGE_LIMITS = JudgeLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE)
 
 Headers = Iterable[tuple[str, str]]
 
@@ -74,7 +77,7 @@ class World:
     schemas: Schemas
     receipts: Receipts
     ear: Ear
-    barrier: Barrier
+    barrier: AdjustableBarrier
     judge: Judge
     credentials: Administration
     vault: Vault
@@ -89,19 +92,28 @@ class World:
         ambient: Ambient | None = None,
         within: float | None = None,
         quorum: int = 1,
-        seconds: float = 0.25,
         vault: Vault | None = None,
         is_private: bool = True,
         key_retention_seconds: float = 86_400.0,
+        judge: Judge | None = None,
+        **tuning: float,
     ) -> AsyncIterator[World]:
-        """A gateway of its own over that database, drained in the end."""
-        database = await Database.connect(dsn, name="relay-tests", size=4, within=within)
+        """Run a gateway on that database and drain it at the end.
+
+        `tuning` sets fields of `AppendTuning`. A `judge` that is passed in stays open.
+        """
+        tuning = {"redone_seconds": DEADLINE, "void_seconds": DEADLINE, **tuning}
+        database = await until_available(partial(Database.connect, dsn, name="relay-tests", size=4, within=within))
         vault, ear, world = vault or Vault([new_key()]), Ear(), ambient or real_ambient()
-        endpoints, schemas, judge = Endpoints(database, vault), Schemas(database), Judge()
+        endpoints, schemas, own_judge = Endpoints(database, vault), Schemas(database), Judge(JUDGE_LIMITS)
+        judge = judge or own_judge
         senders = senders_of(database, vault, world, is_private=is_private)
-        waiting = await Database.connect(dsn, name=BARRIER, size=1, commits=Commits.AS_SERVER_SAYS, within=4.0)
-        barrier = Barrier(waiting, quorum=quorum, seconds=seconds, ambient=world, emit=ear)
-        await barrier.check()
+        waiting = database  # With a quorum of one, the barrier needs no connection.
+        if quorum > 1:
+            waiting = await Database.connect(dsn, name=BARRIER, size=1, commits=Commits.AS_SERVER_SAYS)
+        barrier = AdjustableBarrier(waiting, quorum=quorum, ambient=world, emit=ear)
+        if quorum > 1:
+            await barrier.check()
         gateway = create_gateway(
             journal=Journal(database, key_retention_seconds=key_retention_seconds),
             rulebook=Rulebook(endpoints, schemas, schemas, judge),
@@ -110,7 +122,7 @@ class World:
             ambient=world,
             emit=ear,
             barrier=barrier,
-            limits=IngestLimits(MAX_PAYLOAD_BYTES, MAX_BATCH_BYTES, most_waiting),
+            limits=IngestLimits(MAX_PAYLOAD_BYTES, MAX_BATCH_BYTES, most_waiting, tuning=AppendTuning(**tuning)),
         )
         try:
             async with barrier.running():
@@ -130,7 +142,7 @@ class World:
                 await gateway.drain(5.0)
         finally:
             await gateway.drain(5.0)
-            await judge.close()
+            await own_judge.close()
             await waiting.close()
             await database.close()
 
@@ -160,7 +172,7 @@ class World:
         """Create an endpoint for these types, all of them if none is given."""
         endpoint = new_id()
         config = EndpointConfig(
-            name=name or f"endpoint-{endpoint.hex}", url="https://example.com/", event_types=patterns or ("*",)
+            name=name or f"endpoint-{endpoint.hex}", url="http://127.0.0.1:9/", event_types=patterns or ("*",)
         )
         secret = Secret("whsec_" + "a" * 44)
         await self.endpoints.create(TENANT, endpoint, config, secret_id=new_id(), secret=secret)
@@ -201,7 +213,7 @@ class World:
 
     async def until_an_append_waits(self) -> None:
         """Return once an append has come to a lock that `appends_held` holds."""
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(DEADLINE):
             while not await self.sql(
                 "select 1 from pg_locks where not granted and locktype in ('transactionid', 'tuple')"
             ):
@@ -213,4 +225,4 @@ class World:
         async def they_wait() -> bool:
             return len(self.gateway.appender._line) + sum(post.done() for post in posts) == events
 
-        await eventually(they_wait, 10.0, f"{events} events wait")
+        await eventually(they_wait, DEADLINE, f"{events} events wait")
