@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import time
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
@@ -16,6 +15,7 @@ from tests.support.programs import Programs
 from tests.support.prometheus import Alert, Prometheus, targets_of
 from tests.support.receiver import Receiver
 from tests.system.conftest import (
+    PATIENT,
     database_owner_dsn,
     ended,
     fresh_database,
@@ -37,7 +37,6 @@ __all__ = [
 
 WITHIN = 60.0
 
-TWO_WORKERS = {"workers": "2"}
 STRICT = {
     "allow_private_endpoints": "false",
     "egress_allow_cidrs": "127.0.0.1/32",
@@ -52,9 +51,10 @@ ONE_TRY = {"retry": {"max_attempts": 1, "base_seconds": 1, "max_seconds": 1, "wi
 
 @dataclass(frozen=True, slots=True)
 class Watched:
-    """A Relay of two workers each that has delivered, failed, dead-lettered and refused, and the Prometheus that saw
-    it; `at` is the Unix time at which it had seen all, `alerts` those of that time, `environment` what commands are
-    run in.
+    """A Relay that has delivered, failed, dead-lettered and rejected events, and the Prometheus that scraped it.
+
+    `at` is a Unix time at which Prometheus had seen all of that. `alerts` are the RelayAddressRefused alerts, and
+    `environment` is for running commands.
     """
 
     gateway: Service
@@ -76,15 +76,13 @@ def watched(
     """Such a Relay, which goes on running. Nothing more happens in it."""
     folder = tmp_path_factory.mktemp("watched")
     with fresh_database(database_server, template_database) as dsn, Receiver() as receiver:
-        for installation in ended(Installation(folder, dsn), request):
-            gateway, dispatcher = installation.gateway(**TWO_WORKERS), installation.dispatcher(**TWO_WORKERS, **STRICT)
+        for installation in ended(Installation(folder, dsn, PATIENT), request):
+            gateway, dispatcher = installation.gateway(), installation.dispatcher(**STRICT)
             with Prometheus(programs, folder / "prometheus", targets_of(gateway, dispatcher)) as prometheus:
                 asyncio.run(prometheus.until_ready())
                 _have_a_day(gateway, receiver)
-                asyncio.run(_until_seen(prometheus))
-                yield Watched(
-                    gateway, dispatcher, prometheus, time.time(), prometheus.alerts(), installation.environment
-                )
+                at, alerts = asyncio.run(_until_seen(prometheus))
+                yield Watched(gateway, dispatcher, prometheus, at, alerts, installation.environment)
 
 
 def _have_a_day(gateway: Service, receiver: Receiver) -> None:
@@ -127,6 +125,8 @@ SEEN = (
 )
 
 
-async def _until_seen(prometheus: Prometheus) -> None:
+async def _until_seen(prometheus: Prometheus):
     for expression in SEEN:
         await prometheus.until(expression, WITHIN)
+    alerts = await prometheus.until_firing("RelayAddressRefused", WITHIN)
+    return await prometheus.scraped_instant(WITHIN), alerts

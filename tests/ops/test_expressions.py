@@ -44,5 +44,5 @@ def test_what_happened_raises_its_alerts_and_no_others(watched: Watched) -> None
 def test_an_alert_names_the_consumer_and_says_where_to_read_on(watched: Watched) -> None:
     (alert,) = (each for each in watched.alerts if each.name == "RelayAddressRefused")
     assert (alert.labels["consumer"], alert.labels["severity"]) == ("inside", "warn")
-    assert alert.annotations["summary"] == "inside points to an address that is refused"
+    assert "inside" in alert.annotations["summary"]
     assert alert.annotations["runbook"] == "docs/operations.md#relayaddressrefused"

@@ -5,11 +5,15 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 
+import pytest
+
 from relay.embedded import EmbeddedServer
 from tests.support.installation import Installation
 from tests.support.producer import Producer, numbered
 from tests.support.programs import Programs
 from tests.support.prometheus import MISSED_SCRAPES, Pace, Prometheus, targets_of
+
+pytestmark = pytest.mark.slow
 
 WITHIN = 90.0
 QUICK = Pace(30, {"RelayLoopSilent": 12}, MISSED_SCRAPES)

@@ -24,7 +24,9 @@ def test_every_block_of_the_page_is_run() -> None:
     assert len(FENCE.findall((ROOT / PAGE).read_text())) == (ROOT / PAGE).read_text().count("```sh") > 0
 
 
-@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize(
+    "command", [pytest.param(each, marks=pytest.mark.slow) if each.startswith("relay") else each for each in COMMANDS]
+)
 def test_a_command_of_the_page_does_what_it_says(watched: Watched, command: str) -> None:
     environment = {**watched.environment} | {"RELAY_URL": watched.gateway.url}
     environment["PATH"] = f"{RELAY.parent}:{environment['PATH']}"

@@ -18,6 +18,7 @@ from tests.support.prometheus import CONFIGURATION, OPS, RULES, Pace, alerts, re
 from tests.support.promql import known_series, selectors_in, series_in
 
 RULE_TESTS = tuple(path for path in sorted((OPS / "prometheus" / "tests").glob("*.yml")) if "tests" in read_yaml(path))
+SCENARIOS = [test for path in RULE_TESTS for test in read_yaml(path)["tests"]]
 ALERTS = alerts()
 
 OF_THE_CONTRACT = {
@@ -45,7 +46,9 @@ each_rule = pytest.mark.parametrize(
 
 def run(programs: Programs, *words: str | Path) -> subprocess.CompletedProcess[str]:
     """Run promtool; its status is not judged."""
-    return subprocess.run([programs.promtool, *words], cwd=OPS, capture_output=True, text=True, timeout=60, check=False)
+    return subprocess.run(
+        [programs.promtool, *words], cwd=OPS, capture_output=True, text=True, timeout=600, check=False
+    )
 
 
 def test_prometheus_takes_the_configuration_with_its_rules(programs: Programs) -> None:
@@ -63,8 +66,8 @@ def test_alerts_fire_when_they_should_and_only_then(programs: Programs, path: Pa
 def _outcomes() -> dict[str, set[bool]]:
     """For each alert that the tests name, whether it fires in one of them, and whether it does not in one."""
     outcomes: dict[str, set[bool]] = {}
-    for path in RULE_TESTS:
-        for case in (case for test in read_yaml(path)["tests"] for case in test["alert_rule_test"]):
+    for test in SCENARIOS:
+        for case in test["alert_rule_test"]:
             outcomes.setdefault(case["alertname"], set()).add(bool(case["exp_alerts"]))
     return outcomes
 
@@ -86,7 +89,7 @@ def test_each_alert_is_silent_where_nothing_is_told(rule: dict[str, Any]) -> Non
     needed = _spoken_of(rule) - {"up"} or {'up{job="relay'}
     silent = [
         test
-        for test in (test for path in RULE_TESTS for test in read_yaml(path)["tests"])
+        for test in SCENARIOS
         if not any(each["series"].startswith(tuple(needed)) for each in test["input_series"])
         and any(case["alertname"] == rule["alert"] and not case["exp_alerts"] for case in test["alert_rule_test"])
     ]
@@ -155,7 +158,7 @@ def test_a_pace_shrinks_durations_and_replaces_thresholds() -> None:
 
 def test_no_rule_looks_at_less_than_four_scrapes_at_the_longest_interval_that_operations_names() -> None:
     operations = (OPS.parent / "docs" / "operations.md").read_text(encoding="utf-8")
-    assert "at least every 15 seconds" in operations
+    assert re.search(r"\b15 ?s(econds)?\b", operations)
     windows = {window for path in RULES for rule in rules_of(path) for window in re.findall(r"\[(\w+)", rule["expr"])}
     assert windows
     assert {window for window in windows if window.endswith("s")} == set()  # so a minute is the shortest

@@ -12,8 +12,10 @@ import json
 import os
 import re
 import subprocess
+import time
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 from types import TracebackType
 from typing import Any, NamedTuple, Self
@@ -53,8 +55,9 @@ def read_yaml(path: Path) -> Any:
     return msgspec.yaml.decode(path.read_bytes())
 
 
+@cache
 def rules_of(path: Path) -> list[dict[str, Any]]:
-    """The rules of a file, recording ones and alerts, in order."""
+    """The rules of a file, recording ones and alerts, in order. Do not modify the result, which is cached."""
     return [rule for group in read_yaml(path)["groups"] for rule in group["rules"]]
 
 
@@ -218,6 +221,21 @@ class Prometheus:
             return self.query(expression)
 
         return await eventually(given, within, f"{expression} gives something")
+
+    async def scraped_instant(self, within):
+        """Return a Unix time from now on before which several scrapes of every target succeeded in a row.
+
+        On a busy machine a scrape may time out, and the target's series are then missing until the next one.
+        """
+        window = LEAST_SCRAPES * SCRAPE_MILLISECONDS
+
+        async def instant():
+            at = time.time()
+            # A scrape that is in progress is stored later, under the time at which it began.
+            await self.until(f"min(timestamp(up)) > {at}", within)
+            return at if self.query(f"min(min_over_time(up[{window}ms])) == 1", at) else None
+
+        return await eventually(instant, within, "every target is scraped several times in a row")
 
     async def until_firing(self, name: str, within: float, **labels: str) -> list[Alert]:
         """Return the alerts of this name, with these labels, once one fires. Raises `NotInTime`, with what else is

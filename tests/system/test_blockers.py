@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import asyncpg
+import pytest
 
 from tests.support.installation import Installation, eventually
 from tests.support.pages import block
+
+pytestmark = pytest.mark.slow
 
 STATEMENT = block("docs/operations.md", "select waiter.pid as waits").text
 DEADLINE = 30.0

@@ -12,6 +12,8 @@ from tests.support.installation import Installation, add_endpoint, api, eventual
 from tests.support.producer import Producer, numbered
 from tests.support.receiver import Receiver
 
+pytestmark = pytest.mark.slow
+
 EVENTS = 2_000
 DEADLINE = 90.0
 

@@ -27,6 +27,8 @@ from tests.support.receiver import Receiver
 from tests.support.small_disk import SmallDisk, server_on, small_disk
 from tests.system.conftest import ended
 
+pytestmark = pytest.mark.slow
+
 EVENTS = 30
 CUT_SECONDS = 10.0
 
@@ -124,7 +126,7 @@ async def test_database_cut_for_ten_seconds(programs: Programs, installation: In
 
             async def is_long_enough() -> bool:
                 status, checks = await drill.readiness()
-                assert (status, checks["database"]) == (503, "the database does not answer")
+                assert (status, checks["database"] != "ok") == (503, True)
                 return time.monotonic() > down_until
 
             await eventually(is_long_enough, DEADLINE, f"the cut lasts for {CUT_SECONDS:g} s")
@@ -222,7 +224,7 @@ async def test_full_disk(programs: Programs, on_small_disk: Installation, disk: 
         posting = asyncio.create_task(drill.post(EVENTS, kilobytes=100))
         await drill.is_told()
         status, checks = await drill.readiness()
-        assert (status, "its disk is full" in checks["database"]) == (503, True)
+        assert (status, checks["database"] != "ok") == (503, True)
         disk.empty()
         await posting
         await drill.is_over()

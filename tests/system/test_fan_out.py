@@ -5,9 +5,12 @@ from __future__ import annotations
 import asyncio
 
 import httpx
+import pytest
 
 from tests.support.installation import UNLIMITED, Installation, Service, metrics, post
 from tests.support.receiver import Receiver
+
+pytestmark = pytest.mark.slow
 
 CONSUMERS = 1_000
 AT_ONCE = 8

@@ -35,6 +35,8 @@ from tests.support.producer import Producer, numbered
 from tests.support.receiver import Receiver
 from tests.system.conftest import ended, fresh_database
 
+pytestmark = pytest.mark.slow
+
 DISPATCHERS, GATEWAYS = 4, 2
 DEADLINE = 90.0
 

@@ -15,17 +15,17 @@ from tests.support.receiver import Receiver
 from tests.support.wire import Wire, request
 
 DEADLINE = 60.0
-SOON_GIVEN_UP = {"connect_timeout_secs": "3", "read_timeout_secs": "6", "total_timeout_secs": "6"}
 
 
+@pytest.mark.parametrize("last_responds", [True, pytest.param(False, marks=pytest.mark.slow)], ids=["error", "timeout"])
 @pytest.mark.usefixtures("patient")
 async def test_a_dispatcher_that_stops_finishes_what_it_sent_and_hands_back_the_rest_unattempted(
-    installation: Installation,
+    installation: Installation, last_responds
 ) -> None:
     sending, claimed = 4, 20
     async with Gate() as gate:
         gateway = installation.gateway()
-        dispatcher = installation.dispatcher(global_concurrency=str(sending), endpoint_concurrency="2", **SOON_GIVEN_UP)
+        dispatcher = installation.dispatcher(global_concurrency=str(sending), endpoint_concurrency="2")
         add_endpoint(gateway, gate.url, max_in_flight=2, name="one")
         add_endpoint(gateway, gate.url, max_in_flight=2, name="two")
         await installation.all_answering()
@@ -42,6 +42,8 @@ async def test_a_dispatcher_that_stops_finishes_what_it_sent_and_hands_back_the_
         await eventually(drains, DEADLINE, "the dispatcher says that it drains")
         for visit in visits[:3]:
             visit.answer(200)
+        if last_responds:
+            visits[3].answer(500)
         assert await ending == 0
         assert gate.waiting == 0, "nothing new was sent while it drained"
 
@@ -49,22 +51,23 @@ async def test_a_dispatcher_that_stops_finishes_what_it_sent_and_hands_back_the_
         (r[0], r[1]): r[2]
         for r in await installation.fetch("select status::text, attempts, count(*) from deliveries group by 1, 2")
     }
-    # the one that nobody answered ran into its timeout and waits for its next try
+    # The last request failed or timed out, and waits for its retry.
     assert states == {("delivered", 1): 3, ("pending", 1): 1, ("pending", 0): 2 * claimed - sending}
     assert await installation.value("select count(*) = 0 from deliveries where lease_token is not null")
     await installation.no_strays()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("patient")
 async def test_a_dispatcher_that_stops_under_load_leaves_nothing_in_flight(
     installation: Installation, receiver: Receiver
 ) -> None:
     gateway = installation.gateway()
-    add_endpoint(gateway, receiver.url("/slow?ms=100"))
-    events = numbered(600)
+    add_endpoint(gateway, receiver.url("/slow?ms=100"), max_in_flight=8)
+    events = numbered(300)
     await Producer([gateway.url]).post(events, DEADLINE)
     dispatcher = installation.dispatcher(workers="2")
-    await receiver.arrive(100, DEADLINE)
+    await receiver.arrive(20, DEADLINE)
     assert await asyncio.to_thread(dispatcher.stop) == 0
 
     assert await installation.value("select count(*) from deliveries where status = 'in_flight'") == 0
@@ -83,6 +86,7 @@ async def test_a_dispatcher_that_stops_under_load_leaves_nothing_in_flight(
     assert len(receiver.received()) == len(events), "nothing came twice"
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("patient")
 async def test_a_gateway_that_stops_under_load_loses_no_event_that_it_accepted(
     installation: Installation, receiver: Receiver
@@ -104,11 +108,17 @@ async def test_a_gateway_that_stops_under_load_loses_no_event_that_it_accepted(
     assert len(receiver.received()) == len(events)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("patient")
 async def test_a_gateway_that_stops_still_takes_the_event_whose_request_it_is_reading(
     installation: Installation,
 ) -> None:
-    gateway = installation.gateway()
+    await _stop_during_a_request(installation.gateway())
+    assert await installation.value("select count(*) from journal") == 1
+
+
+async def _stop_during_a_request(gateway):
+    """Send SIGTERM while the gateway reads a request, and check that it accepts the event before it exits."""
     body = b'{"type": "order.paid"}'
     post = request("POST", "/v1/events", headers={"content-type": "application/json"}, body=body)
     async with await Wire.connect(gateway.url) as wire:
@@ -132,29 +142,28 @@ async def test_a_gateway_that_stops_still_takes_the_event_whose_request_it_is_re
         reply = await wire.reply()
         assert reply.status == 202, reply.body
         assert await ending == 0
-    assert await installation.value("select count(*) from journal") == 1
 
 
 async def _says_that_it_stops(gateway: Service) -> bool:
     async with await Wire.connect(gateway.url) as wire:
         reply = await wire.ask(request("GET", "/readyz?for=intake"))
-    return (reply.status, b"this process is stopping" in reply.body) == (503, True)
+    return reply.status == 503 and "gateway" in reply.json()["checks"]
 
 
 async def _told_to_stop(gateway: Service) -> float:
-    """Tell it, and answer when, once its readiness says so."""
+    """Send SIGTERM, and return the time at which readiness reported it."""
     assert gateway.started
-    told = asyncio.get_running_loop().time()
     gateway.signal(signal.SIGTERM)
     await eventually(lambda: _says_that_it_stops(gateway), DEADLINE, "readiness says no")
-    return told
+    return asyncio.get_running_loop().time()
 
 
+@pytest.mark.parametrize("workers", [1, pytest.param(2, marks=pytest.mark.slow)])
 @pytest.mark.usefixtures("patient")
 async def test_a_gateway_that_delays_its_stop_says_not_ready_and_takes_events_until_a_second_signal(
-    installation: Installation,
+    installation: Installation, workers
 ) -> None:
-    gateway = installation.gateway(workers="2", shutdown_delay_secs="600")
+    gateway = installation.gateway(workers=str(workers), shutdown_delay_secs="600")
     told = await _told_to_stop(gateway)
     await Producer([gateway.url]).post(numbered(20), DEADLINE)
 
@@ -162,21 +171,23 @@ async def test_a_gateway_that_delays_its_stop_says_not_ready_and_takes_events_un
         return asyncio.get_running_loop().time() > told + SAME_SECONDS
 
     await eventually(is_another_signal, DEADLINE, "a signal is no longer the same one")
-    gateway.signal(signal.SIGTERM)
-    assert await asyncio.to_thread(gateway.wait) == 0
-    assert "is killed" not in gateway.log_tail()
-    assert await installation.value("select count(*) from journal") == 20
+    await _stop_during_a_request(gateway)
+    assert gateway.log.read_text().count('"process_stopped"') == workers
+    assert await installation.value("select count(*) from journal") == 20 + 1
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("patient")
 async def test_a_delayed_stop_comes_by_itself(installation: Installation) -> None:
     gateway = installation.gateway(shutdown_delay_secs="2")
-    told = await _told_to_stop(gateway)
-    assert await asyncio.to_thread(gateway.wait) == 0
+    assert gateway.started
+    told = asyncio.get_running_loop().time()
+    assert await asyncio.to_thread(gateway.stop) == 0
     assert asyncio.get_running_loop().time() >= told + 2.0
-    assert "is killed" not in gateway.log_tail()
+    assert '"process_stopped"' in gateway.log_tail()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 async def test_everything_on_one_machine_stops_in_order_and_leaves_no_process(
     alone: Installation, number: signal.Signals

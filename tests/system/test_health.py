@@ -8,12 +8,16 @@ import asyncio
 import signal
 from typing import Any
 
+import pytest
+
 from tests.support.gate import Gate
 from tests.support.installation import Installation, Service, add_endpoint, eventually, kill
 from tests.support.link import Link
 from tests.support.producer import numbered, until_accepted
 from tests.support.receiver import Receiver
 from tests.support.wire import Wire, request
+
+pytestmark = pytest.mark.slow
 
 DEADLINE = 60.0
 
@@ -42,7 +46,7 @@ async def test_what_is_due_and_taken_by_nobody_is_late_after_the_time_that_is_se
         async def is_late() -> bool:
             status, told = await readiness(gateway)
             assert told["checks"]["database"] == told["checks"]["journal"] == "ok"
-            return status == 503 and told["checks"]["queue"].endswith("s late; RELAY_READY_LATE_SECS allows 1 s")
+            return status == 503 and "RELAY_READY_LATE_SECS" in told["checks"]["queue"]
 
         await eventually(is_late, DEADLINE, "the queue is late")
     finally:

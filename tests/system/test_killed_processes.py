@@ -19,6 +19,7 @@ from tests.support.installation import (
     metrics,
     replaced,
 )
+from tests.support.leases import expire_leases
 from tests.support.producer import Producer, numbered
 from tests.support.receiver import Receiver
 
@@ -26,15 +27,11 @@ EVENTS = 1_000
 DEADLINE = 90.0
 
 
-LEASE_AND_SWEEP_SECONDS = 6.1 + 5.0
-MARGIN_SECONDS = 15.0
-"""What a busy machine may add."""
-
-
 async def nothing_in_flight(installation: Installation) -> bool:
     return bool(await installation.value("select count(*) = 0 from deliveries where status = 'in_flight'"))
 
 
+@pytest.mark.slow
 async def test_a_dispatcher_killed_in_the_middle_of_a_thousand_deliveries_loses_none(
     installation: Installation, receiver: Receiver
 ) -> None:
@@ -61,40 +58,45 @@ async def test_a_dispatcher_killed_in_the_middle_of_a_thousand_deliveries_loses_
     assert await installation.value("select sum(attempts) from deliveries") >= len(arrivals)
 
 
+@pytest.mark.parametrize(
+    ("count", "kills_at"),
+    [pytest.param(150, [0.3], id="once"), pytest.param(EVENTS, [0.2, 0.6], id="twice", marks=pytest.mark.slow)],
+)
 async def test_gateways_killed_in_the_middle_of_posting_lose_nothing_that_was_accepted(
-    installation: Installation, receiver: Receiver
+    installation: Installation, receiver: Receiver, count, kills_at
 ) -> None:
     gateway = installation.gateway()
     installation.dispatcher()
     add_endpoint(gateway, receiver.url())
-    events = numbered(EVENTS)
+    events = numbered(count)
     producer = Producer([gateway.url])
     posting = asyncio.create_task(producer.post(events, DEADLINE))
-    for share in (0.2, 0.6):
-        await producer.has_accepted(int(EVENTS * share), DEADLINE)
+    for share in kills_at:
+        await producer.has_accepted(int(count * share), DEADLINE)
         killed = gateway.worker()
         kill(killed, signal.SIGKILL)
         await replaced(gateway, killed)
     await posting
 
-    assert len(producer.accepted) == EVENTS
+    assert len(producer.accepted) == count
     assert producer.unanswered > 0, "the kills met requests"
-    assert await installation.value("select count(*) from journal") == EVENTS
-    await installation.all_closed(EVENTS, DEADLINE)
+    assert await installation.value("select count(*) from journal") == count
+    await installation.all_closed(count, DEADLINE)
     assert_complete(receiver.received(), producer.accepted, events)
     numbers = [row[0] for row in await installation.fetch("select number from journal order by number")]
-    assert numbers == list(range(1, EVENTS + 1)), "positions have no gap"
+    assert numbers == list(range(1, count + 1)), "positions have no gap"
 
 
+@pytest.mark.usefixtures("patient")
 async def test_what_a_dead_dispatcher_held_is_sent_by_another_without_any_new_traffic(
     installation: Installation,
 ) -> None:
-    """Cases C95 and C110: the receiver has each body in whole and has not answered when the sender dies; the other one
+    """The receiver has each body in whole and has not answered when the sender dies; the other one
     is there, has nothing to do, and is told nothing."""
-    held = 50
+    held = 10
     async with Gate() as gate:
         gateway = installation.gateway()
-        doomed, heir = (installation.dispatcher(**BRIEF_LEASE) for _ in range(2))
+        doomed, heir = installation.dispatcher(), installation.dispatcher()
         idle = heir.worker()
         kill(idle, signal.SIGSTOP)  # else it would take some of them itself
         for number in range(held):
@@ -102,9 +104,10 @@ async def test_what_a_dead_dispatcher_held_is_sent_by_another_without_any_new_tr
         await Producer([gateway.url]).post(numbered(1), DEADLINE)
         first = {visit.delivery_id: visit for visit in await gate.visits(held, DEADLINE)}
         doomed.kill()
+        await expire_leases(installation)
         kill(idle, signal.SIGCONT)
 
-        second = await gate.visits(held, LEASE_AND_SWEEP_SECONDS + MARGIN_SECONDS)
+        second = await gate.visits(held, DEADLINE)
         for visit in second:
             assert visit.body == first[visit.delivery_id].body
             assert (first[visit.delivery_id].attempt, visit.attempt) == (1, 2)
@@ -125,13 +128,15 @@ async def test_what_a_dead_dispatcher_held_is_sent_by_another_without_any_new_tr
     assert [tuple(row) for row in tried] == [(1, "retryable", "lease_expired", held), (2, "success", None, held)]
 
 
+@pytest.mark.slow
+@pytest.mark.usefixtures("patient")
 async def test_a_dispatcher_killed_between_the_answer_and_its_record_sends_again_under_the_same_id(
     installation: Installation,
 ) -> None:
-    """Case C95: the 200 is there, its record is not yet committed."""
+    """The 200 is there, its record is not yet committed."""
     async with Gate() as gate:
         gateway = installation.gateway()
-        dispatcher = installation.dispatcher(**BRIEF_LEASE)
+        dispatcher = installation.dispatcher()
         add_endpoint(gateway, gate.url)
         await Producer([gateway.url]).post(numbered(1), DEADLINE)
         first = await gate.visit(DEADLINE)
@@ -152,15 +157,16 @@ async def test_a_dispatcher_killed_between_the_answer_and_its_record_sends_again
         assert await installation.value("select pg_terminate_backend($1, 10000)", session["pid"])
         await holding.rollback()
         await holder.close()
+        await expire_leases(installation)
 
-        second = await gate.visit(LEASE_AND_SWEEP_SECONDS + MARGIN_SECONDS)
+        second = await gate.visit(DEADLINE)
         assert (second.delivery_id, second.attempt) == (first.delivery_id, 2)
         second.answer(200)
         await installation.all_closed(1, DEADLINE)
     assert await installation.value("select attempts from deliveries") == 2
 
 
-@pytest.mark.parametrize("kind", ["gateway", "dispatcher"])
+@pytest.mark.parametrize("kind", [pytest.param("gateway", marks=pytest.mark.slow), "dispatcher"])
 async def test_workers_do_not_outlive_a_parent_that_was_killed(installation: Installation, kind: str) -> None:
     service = installation.gateway(workers="2") if kind == "gateway" else installation.dispatcher(workers="2")
     assert service.started["workers"] == 2

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from pathlib import Path
 
 import httpx
+import pytest
 
 from tests.support.haproxy import SETTINGS, HAProxy
 from tests.support.installation import LOOPBACK, Installation, eventually, free_port
@@ -26,6 +28,7 @@ def test_haproxy_takes_the_settings_of_the_page_without_a_warning(haproxy: HAPro
     assert (told.returncode, told.stdout.strip(), told.stderr) == (0, "Configuration file is valid", "")
 
 
+@pytest.mark.slow
 async def test_senders_with_keys_see_nothing_of_gateways_that_are_restarted_in_turn(
     installation: Installation, haproxy: HAProxy, tmp_path: Path
 ) -> None:
@@ -36,6 +39,7 @@ async def test_senders_with_keys_see_nothing_of_gateways_that_are_restarted_in_t
     assert await installation.value("select count(*) from receipts") == len(statuses)
 
 
+@pytest.mark.slow
 async def test_where_gateways_delay_their_stop_nothing_has_to_be_repeated(
     installation: Installation, haproxy: HAProxy, tmp_path: Path
 ) -> None:
@@ -55,6 +59,7 @@ async def _restarted_in_turn(installation: Installation, haproxy: HAProxy, folde
     settings = settings.replace("bind :8000", f"bind {LOOPBACK}:{port}")
     for number, gateway in enumerate(gateways, start=1):
         settings = settings.replace(f"10.0.0.1{number}:8080", gateway.url.removeprefix("http://"))
+    assert set(re.findall(r"^\s*(?:bind|server \S+) (\S*):", settings, re.MULTILINE)) == {LOOPBACK}
     settings += WATCHED.format(bind=f"{LOOPBACK}:{watch}")
     url, both = f"http://{LOOPBACK}:{port}", f"http://{LOOPBACK}:{watch}/both"
     with haproxy.running(folder, settings):

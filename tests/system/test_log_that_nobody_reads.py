@@ -12,6 +12,8 @@ import pytest
 from tests.support.installation import Installation, add_endpoint, api
 from tests.support.receiver import Receiver
 
+pytestmark = pytest.mark.slow
+
 EVENTS = 400
 WITHIN = 90.0
 PIPE_BYTES = 65_536

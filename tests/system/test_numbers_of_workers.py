@@ -1,4 +1,4 @@
-"""Several workers behind one port show one set of numbers, also while they are killed (C168)."""
+"""Several workers behind one port show one set of numbers, also while they are killed."""
 
 from __future__ import annotations
 
@@ -7,11 +7,15 @@ import signal
 from collections import Counter
 from itertools import pairwise
 
+import pytest
+
 from relay.domain.telemetry import Process
 from relay.metrics.names import Kind, exported_by
+from tests.support.gate import Gate
 from tests.support.installation import Installation, Service, add_endpoint, eventually, kill, metrics
 from tests.support.producer import Producer, numbered
-from tests.support.receiver import Receiver
+
+pytestmark = pytest.mark.slow
 
 EVENTS = 1_000
 SCRAPES = 50
@@ -91,21 +95,19 @@ async def test_no_counter_goes_back_while_workers_are_killed(installation: Insta
     assert scrapes[-1]["relay_workers_lost_total"] == ROUNDS * WORKERS
 
 
-async def test_what_killed_workers_had_under_way_is_not_under_way_any_more(
-    installation: Installation, receiver: Receiver
-) -> None:
+async def test_what_killed_workers_had_under_way_is_not_under_way_any_more(patient: Installation) -> None:
     """That is told at once, while the leases of these deliveries go on and nobody has taken them yet."""
-    gateway, dispatcher = installation.gateway(), installation.dispatcher(workers="2", lease_secs="30")
-    add_endpoint(gateway, receiver.url("/slow?ms=4000"), max_in_flight=IN_FLIGHT)
-    await installation.all_answering()
-    producer = Producer([gateway.url])
-    await producer.post(numbered(IN_FLIGHT), DEADLINE)
+    gateway, dispatcher = patient.gateway(), patient.dispatcher(workers="2", lease_secs="600")
 
     async def under_way(count: float) -> bool:
         return (await asyncio.to_thread(metrics, dispatcher))["relay_in_flight"] == count
 
-    await eventually(lambda: under_way(IN_FLIGHT), DEADLINE, f"{IN_FLIGHT} are under way")
-    for killed in dispatcher.workers().values():
-        kill(killed, signal.SIGKILL)
-    await eventually(lambda: under_way(0), DEADLINE, "none is under way")
-    assert await installation.value("select count(*) from deliveries where status = 'in_flight'") == IN_FLIGHT
+    async with Gate() as gate:
+        add_endpoint(gateway, gate.url, max_in_flight=IN_FLIGHT)
+        await patient.all_answering()
+        await Producer([gateway.url]).post(numbered(IN_FLIGHT), DEADLINE)
+        await eventually(lambda: under_way(IN_FLIGHT), DEADLINE, f"{IN_FLIGHT} are under way")
+        for killed in dispatcher.workers().values():
+            kill(killed, signal.SIGKILL)
+        await eventually(lambda: under_way(0), DEADLINE, "none is under way")
+        assert await patient.value("select count(*) from deliveries where status = 'in_flight'") == IN_FLIGHT

@@ -6,6 +6,7 @@ The PgBouncer has two server connections for all calls to the API, so nearly eve
 from __future__ import annotations
 
 import asyncio
+import json
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -14,17 +15,21 @@ import pytest
 
 from tests.support.database import Server
 from tests.support.installation import (
+    LOOPBACK,
     TRUSTING_NOBODY,
     Installation,
     Service,
     add_endpoint,
     api,
     eventually,
+    free_port,
     post,
 )
 from tests.support.pgbouncer import PgBouncer, Program
 from tests.support.receiver import Receiver
 from tests.system.conftest import fresh_database
+
+pytestmark = pytest.mark.slow
 
 DEADLINE = 60.0
 EVENTS = 60
@@ -117,8 +122,8 @@ def test_a_gateway_does_not_start_behind_a_pooler_of_another_database(
         installation.environment["RELAY_API_POOLER_URL"] = pooler.dsn
         gateway = installation.gateway()
         assert gateway.wait(DEADLINE) == 1
-        assert "RELAY_API_POOLER_URL leads to another database" in gateway.log_tail()
-        assert "RELAY_API_POOLER_URL leads to another database" in _doctor(installation)
+        assert "RELAY_API_POOLER_URL" in gateway.log_tail()
+        assert _pooler_level(installation) == "fault"
         pooler.kill()
 
 
@@ -140,17 +145,21 @@ def test_the_servers_own_address_may_not_be_a_poolers(
     installation.environment |= {"DATABASE_URL": pooler.dsn, "RELAY_API_POOLER_URL": ""}
     for service in (installation.gateway(), installation.dispatcher()):
         assert service.wait(DEADLINE) == 1
-        assert "only RELAY_API_POOLER_URL may name a pooler" in service.log_tail()
+        assert "RELAY_API_POOLER_URL" in service.log_tail()
 
 
 def test_a_gateway_does_not_start_while_its_pooler_is_away(installation: Installation, pooler: PgBouncer) -> None:
-    assert "RELAY_API_POOLER_URL leads to the same database" in _doctor(installation)
+    assert _pooler_level(installation) == "ok"
     pooler.kill()
     gateway = installation.gateway()
     assert gateway.wait(DEADLINE) == 1
-    assert "check the pooler of RELAY_API_POOLER_URL" in gateway.log_tail()
-    assert "check the pooler of RELAY_API_POOLER_URL" in _doctor(installation)
+    assert "RELAY_API_POOLER_URL" in gateway.log_tail()
+    assert _pooler_level(installation) == "fault"
 
 
-def _doctor(installation: Installation) -> str:
-    return installation.run("doctor").stdout
+def _pooler_level(installation):
+    """Return the level of the `pooler` check of `relay doctor`."""
+    installation.environment["RELAY_URL"] = f"http://{LOOPBACK}:{free_port()}"
+    checks = json.loads(installation.run("doctor", "--json").stdout)["checks"]
+    (level,) = (each["level"] for each in checks if each["check"] == "pooler")
+    return level

@@ -93,16 +93,10 @@ async def first(installation: Installation, role: str) -> AsyncIterator[First]:
         process.wait(KILLED_SECONDS)
 
 
-each_role = pytest.mark.parametrize("role", ["gateway", "dispatcher"])
+each_role = pytest.mark.parametrize("role", [pytest.param("gateway", marks=pytest.mark.slow), "dispatcher"])
 
 
-@each_role
-async def test_the_first_process_stops_in_order_when_it_is_asked_to(installation: Installation, role: str) -> None:
-    async with first(installation, role) as service:
-        kill(service.pid, signal.SIGTERM)
-        assert await asyncio.to_thread(service.process.wait, STOP_SECONDS) == 0
-
-
+@pytest.mark.slow
 async def test_the_end_of_a_killed_service_is_told_as_a_failure(installation: Installation) -> None:
     async with first(installation, "dispatcher") as service:
         kill(service.parent, signal.SIGKILL)
@@ -110,11 +104,16 @@ async def test_the_end_of_a_killed_service_is_told_as_a_failure(installation: In
 
 
 @each_role
-async def test_no_zombie_is_left_of_a_killed_worker(installation: Installation, role: str) -> None:
+async def test_the_first_process_reaps_a_killed_worker_and_stops_on_sigterm(
+    installation: Installation, role: str
+) -> None:
     async with first(installation, role) as service:
         await _lose_the_worker(service)
+        kill(service.pid, signal.SIGTERM)
+        assert await asyncio.to_thread(service.process.wait, STOP_SECONDS) == 0
 
 
+@pytest.mark.slow
 async def test_no_zombie_is_left_of_a_killed_workers_own_children(installation: Installation) -> None:
     async with first(installation, "gateway") as service:
         # its schema is compiled by a process of the worker's own

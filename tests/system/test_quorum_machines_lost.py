@@ -12,6 +12,8 @@ from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
 from functools import partial
 
+import pytest
+
 from tests.support.accounting import assert_complete
 from tests.support.cluster import Cluster
 from tests.support.installation import Installation, Service, add_endpoint, eventually, kill
@@ -20,7 +22,7 @@ from tests.support.receiver import Receiver
 
 DEADLINE = 90.0
 ROUNDS = int(os.environ.get("RELAY_FAILOVER_ROUNDS", "2"))
-SOME = 100
+SOME = 30
 """Events that are accepted between two losses."""
 
 
@@ -63,6 +65,7 @@ async def assert_nothing_is_missing(installation: Installation, load: Load, rece
         assert (first, last) == (1, count), f"partition {partition} has a gap"
 
 
+@pytest.mark.slow
 async def test_standbys_that_are_lost_and_built_anew_under_load_cost_no_event(
     on_three: Installation, cluster: Cluster, receiver: Receiver
 ) -> None:
@@ -89,15 +92,16 @@ async def _is(holds: bool) -> bool:
     return holds
 
 
+@pytest.mark.parametrize("rounds", [1, pytest.param(ROUNDS, marks=pytest.mark.slow)], ids=["once", "repeatedly"])
 async def test_primaries_that_are_lost_under_load_cost_no_event(
-    on_three: Installation, cluster: Cluster, receiver: Receiver
+    on_three: Installation, cluster: Cluster, receiver: Receiver, rounds
 ) -> None:
     gateway = on_three.gateway()
     on_three.dispatcher()
     add_endpoint(gateway, receiver.url())
     load = Load(gateway)
-    async with load.running(DEADLINE * ROUNDS):
-        for _ in range(ROUNDS):
+    async with load.running(DEADLINE * rounds):
+        for _ in range(rounds):
             await load.goes_on()
             lost = cluster.primary
             cluster.destroy(lost)
@@ -107,6 +111,7 @@ async def test_primaries_that_are_lost_under_load_cost_no_event(
     await assert_nothing_is_missing(on_three, load, receiver)
 
 
+@pytest.mark.slow
 async def test_a_lost_primary_that_takes_connections_and_says_nothing_is_left_for_the_next_one(
     on_three: Installation, cluster: Cluster, cluster_database: str
 ) -> None:

@@ -100,7 +100,7 @@ class Tapped:
 
     async def is_one_event(self, event: Event, accepted: Reply) -> None:
         """What its 202 says is what became of an event, and each further 202 is the same."""
-        again = await ask(self.gateway.url, event, DEADLINE)
+        again = await until_accepted(self.gateway.url, event, DEADLINE)
         assert (again.status, again.body, again.headers["relay-idempotent-replay"]) == (202, accepted.body, "true")
         (promised,) = (owed["id"] for owed in accepted.json()["deliveries"])
         assert {arrival.delivery_id for arrival in await self.arrivals_of(event)} == {promised}
@@ -142,6 +142,7 @@ def event(request: pytest.FixtureRequest) -> Event:
     return numbered(1, prefix=request.node.name)[0]
 
 
+@pytest.mark.slow
 @each_point
 async def test_a_gateway_killed_there_loses_nothing_and_the_retry_gets_its_202_for_one_event(
     cluster: Cluster, tapped: Tapped, event: Event, point: Point
@@ -175,6 +176,7 @@ async def test_what_a_dead_gateway_committed_and_nobody_was_answered_is_delivere
     assert len({arrival.delivery_id for arrival in await tapped.arrivals_of(event)}) == 1
 
 
+@pytest.mark.slow
 async def test_an_event_whose_void_was_written_by_a_dying_gateway_comes_only_if_it_is_sent_again(
     cluster: Cluster, tapped: Tapped, event: Event
 ) -> None:

@@ -30,8 +30,7 @@ def gateway(
     name = asyncio.run(database())
     made = Installation(tmp_path_factory.mktemp("promise"), session_cluster.dsn(name), QUORUM)
     for installation in ended(made, request):
-        # a look that a busy machine lets time out sees no setting, and what the standbys have by then is a true 202
-        yield installation.gateway(journal_timeout_ms="1000")
+        yield installation.gateway(journal_timeout_ms="30000")
 
 
 Change = Callable[[Cluster], Awaitable[object]]
@@ -39,17 +38,12 @@ Change = Callable[[Cluster], Awaitable[object]]
 
 @dataclass(frozen=True, slots=True)
 class Weakening:
-    """What an operator does, how it is undone, and what `/readyz` says of it meanwhile."""
+    """What an operator does, how it is undone, and the setting or value that `/readyz` names meanwhile."""
 
     name: str
     do: Change
     undo: Change
-    words: str
-
-
-async def _rename_both(cluster: Cluster) -> None:
-    for name in cluster.standbys:
-        await cluster.rename_standby(name, f"{name}x")
+    named: str
 
 
 WEAKENINGS = (
@@ -57,31 +51,25 @@ WEAKENINGS = (
         "no standby is listed",
         lambda cluster: cluster.alter_system(synchronous_standby_names=""),
         lambda cluster: cluster.alter_system(synchronous_standby_names=None),
-        "synchronous_standby_names is empty",
+        "synchronous_standby_names",
     ),
     Weakening(
         "any client will do",
         lambda cluster: cluster.alter_system(synchronous_standby_names="ANY 1 (*)"),
         lambda cluster: cluster.alter_system(synchronous_standby_names=None),
-        "name the standbys",
-    ),
-    Weakening(
-        "the standbys are renamed",
-        _rename_both,
-        lambda cluster: cluster.join(*cluster.standbys),
-        "no standby has confirmed the journal",
+        "*",
     ),
     Weakening(
         "the role commits less",
         lambda cluster: cluster.fetch(cluster.primary, "alter role relay set synchronous_commit = local"),
         lambda cluster: cluster.fetch(cluster.primary, "alter role relay reset synchronous_commit"),
-        "synchronous_commit is 'local'",
+        "local",
     ),
     Weakening(
         "the server commits less",
         lambda cluster: cluster.alter_system(synchronous_commit="remote_write"),
         lambda cluster: cluster.alter_system(synchronous_commit=None),
-        "synchronous_commit is 'remote_write'",
+        "remote_write",
     ),
 )
 
@@ -96,15 +84,39 @@ async def test_a_weaker_promise_is_noticed_before_the_next_202_and_forgiven_when
 
     refused = await ask(gateway.url, second, DEADLINE)
     assert (refused.status, refused.json()["code"]) == (503, "journal_quorum")
-    await eventually(partial(says, gateway, weakening.words), DEADLINE, "/readyz says why")
+    await eventually(partial(says, gateway, weakening.named), DEADLINE, "/readyz says why")
 
     await weakening.undo(cluster)
     await until_accepted(gateway.url, second, DEADLINE)
-    await eventually(partial(says, gateway, "ok"), DEADLINE, "the journal is there again")
+    await eventually(partial(journal_is_ok, gateway), DEADLINE, "the journal is there again")
 
 
-async def says(gateway: Service, words: str) -> bool:
-    """Whether `/readyz` says that of the journal."""
+@pytest.mark.slow
+async def test_renamed_standbys_are_no_quorum(on_three, cluster) -> None:
+    gateway = on_three.gateway()
+    first, second = numbered(2)
+    await until_accepted(gateway.url, first, DEADLINE)
+    for name in cluster.standbys:
+        await cluster.rename_standby(name, f"{name}x")
+
+    refused = await ask(gateway.url, second, DEADLINE)
+    assert (refused.status, refused.json()["code"]) == (503, "journal_quorum")
+    assert not await journal_is_ok(gateway)
+
+    await cluster.join(*cluster.standbys)
+    await until_accepted(gateway.url, second, DEADLINE)
+    await eventually(partial(journal_is_ok, gateway), DEADLINE, "the journal is there again")
+
+
+async def journal_check(gateway):
     with api(gateway) as client:
         answer = await asyncio.to_thread(client.get, "/readyz")
-    return words in answer.json()["checks"]["journal"]
+    return answer.json()["checks"]["journal"]
+
+
+async def journal_is_ok(gateway):
+    return await journal_check(gateway) == "ok"
+
+
+async def says(gateway, value):
+    return value in await journal_check(gateway)

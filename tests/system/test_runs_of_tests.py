@@ -71,6 +71,7 @@ def folder_of(process: subprocess.Popen[str]) -> Path:
     return Path(process.stdout.readline().strip())
 
 
+@pytest.mark.slow
 def test_what_a_killed_run_left_is_ended_by_the_next(tmp_path: Path) -> None:
     with begun(tmp_path, WITH_A_PROCESS) as killed:
         folder = folder_of(killed)
@@ -84,6 +85,7 @@ def test_what_a_killed_run_left_is_ended_by_the_next(tmp_path: Path) -> None:
     assert b"sleep" not in command_line(sleeper)
 
 
+@pytest.mark.slow
 def test_a_disk_that_a_killed_run_had_mounted_is_taken_off_by_the_next(tmp_path: Path) -> None:
     with begun(tmp_path, WITH_A_DISK) as killed:
         assert killed.stdout is not None
@@ -97,6 +99,7 @@ def test_a_disk_that_a_killed_run_had_mounted_is_taken_off_by_the_next(tmp_path:
         pytest.skip(why_not)
 
 
+@pytest.mark.slow
 def test_a_run_that_goes_on_is_left_alone_by_others(tmp_path: Path) -> None:
     with begun(tmp_path, WITH_A_PROCESS) as going_on:
         folder = folder_of(going_on)
@@ -107,6 +110,7 @@ def test_a_run_that_goes_on_is_left_alone_by_others(tmp_path: Path) -> None:
         assert len(children(going_on.pid)) == 1
 
 
+@pytest.mark.slow
 def test_a_run_tells_what_it_left_and_ends_it(tmp_path: Path) -> None:
     with begun(tmp_path, WITH_A_PROCESS) as run:
         folder = folder_of(run)
@@ -117,6 +121,7 @@ def test_a_run_tells_what_it_left_and_ends_it(tmp_path: Path) -> None:
     assert not folder.exists()
 
 
+@pytest.mark.slow
 def test_what_workers_share_is_made_once(tmp_path: Path) -> None:
     made = tmp_path / "made"
 

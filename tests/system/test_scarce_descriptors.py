@@ -1,4 +1,4 @@
-"""A dispatcher that has no descriptors left: trouble of its own, which no endpoint and no delivery pays for (C17)."""
+"""A dispatcher that has no descriptors left: trouble of its own, which no endpoint and no delivery pays for."""
 
 from __future__ import annotations
 
@@ -8,8 +8,12 @@ from contextlib import contextmanager
 from itertools import count
 from pathlib import Path
 
+import pytest
+
 from tests.support.installation import Installation, add_endpoint, eventually, post
 from tests.support.receiver import Receiver
+
+pytestmark = pytest.mark.slow
 
 WITHIN = 60.0
 ENDPOINTS = 20
@@ -30,15 +34,15 @@ def no_descriptor_left(pid: int) -> Iterator[None]:
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (soft, hard))
 
 
+@pytest.mark.usefixtures("patient")
 async def test_without_descriptors_nothing_is_charged_and_all_is_delivered_once_there_are_some(
     installation: Installation,
 ) -> None:
-    with Receiver(host="0.0.0.0") as receiver:
+    with Receiver() as receiver:
         gateway = installation.gateway()
         dispatcher = installation.dispatcher()
         for number in range(ENDPOINTS):
-            host = f"127.0.3.{number + 1}"
-            add_endpoint(gateway, f"http://{host}:{receiver.port}/ok/{number}", event_types=["scarce.sent"])
+            add_endpoint(gateway, receiver.url(f"/ok/{number}"), event_types=["scarce.sent"])
 
         with no_descriptor_left(dispatcher.worker()):
             assert post(gateway, b"{}", relay_event_type="scarce.sent").status_code == 202

@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually, post
 from tests.support.receiver import Receiver
+
+pytestmark = pytest.mark.slow
 
 SOON = 90.0
 EVENTS = 3

@@ -20,6 +20,8 @@ from tests.support.postgres import throwaway_server
 from tests.support.stack import Stack, is_ready, make_role
 from tests.system.conftest import ended
 
+pytestmark = [pytest.mark.slow, pytest.mark.isolated]  # The images listen on 0.0.0.0.
+
 DELIVERED_SECONDS = 30.0
 
 

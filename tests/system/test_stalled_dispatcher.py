@@ -2,32 +2,35 @@
 
 from __future__ import annotations
 
+import asyncio
 import signal
-import time
+
+import pytest
 
 from tests.support.gate import Gate
-from tests.support.installation import BRIEF_LEASE, Installation, add_endpoint, eventually, kill, metrics
+from tests.support.installation import Installation, add_endpoint, eventually, kill, metrics
+from tests.support.leases import expire_leases
 from tests.support.producer import Producer, numbered
-from tests.support.receiver import Receiver
 
 DEADLINE = 60.0
 
 
+@pytest.mark.usefixtures("patient")
 async def test_a_stalled_dispatchers_late_outcome_is_kept_as_an_attempt_and_refused_by_its_token(
     installation: Installation,
 ) -> None:
-    """Case C109."""
     async with Gate() as gate:
         gateway = installation.gateway()
-        stalled = installation.dispatcher(**BRIEF_LEASE)
+        stalled = installation.dispatcher()
         add_endpoint(gateway, gate.url)
         await Producer([gateway.url]).post(numbered(1), DEADLINE)
         first = await gate.visit(DEADLINE)
         worker = stalled.worker()
         kill(worker, signal.SIGSTOP)
         first.answer(200)
+        await expire_leases(installation)
 
-        heir = installation.dispatcher(**BRIEF_LEASE)
+        heir = installation.dispatcher()
         second = await gate.visit(DEADLINE)
         assert (second.delivery_id, second.attempt) == (first.delivery_id, 2)
 
@@ -64,34 +67,39 @@ async def test_a_stalled_dispatchers_late_outcome_is_kept_as_an_attempt_and_refu
 
 
 ENDPOINTS = 10
-STALL_SECONDS = 3.0
-"""Longer than any of the timeouts, shorter than the lease."""
+TIMEOUT_SECONDS = 15
 
 
-async def test_a_dispatcher_that_stood_still_for_a_while_blames_no_endpoint_for_it(
-    installation: Installation, receiver: Receiver
-) -> None:
-    """C23: each of them answered while nobody looked. What came of it is unknown, and tried again; none has failed."""
-    gateway = installation.gateway()
-    dispatcher = installation.dispatcher(**BRIEF_LEASE)
-    for number in range(ENDPOINTS):
-        add_endpoint(gateway, receiver.url(f"/slow/{number}?ms=700"))
-    await Producer([gateway.url]).post(numbered(1), DEADLINE)
-    await receiver.arrive(ENDPOINTS, DEADLINE)
-    worker, began = dispatcher.worker(), time.monotonic()
-    kill(worker, signal.SIGSTOP)
+@pytest.mark.slow
+async def test_a_dispatcher_that_stood_still_for_a_while_blames_no_endpoint_for_it(installation: Installation) -> None:
+    """The endpoints respond while the dispatcher is frozen beyond its timeouts, but not beyond its lease."""
+    timeouts = dict.fromkeys(("read_timeout_secs", "total_timeout_secs"), str(TIMEOUT_SECONDS))
+    gateway, dispatcher = installation.gateway(), installation.dispatcher(lease_secs="120", **timeouts)
+    async with Gate() as gate:
+        for _ in range(ENDPOINTS):
+            add_endpoint(gateway, gate.url)
+        await Producer([gateway.url]).post(numbered(1), DEADLINE)
+        visits = await gate.visits(ENDPOINTS, DEADLINE)
+        worker = dispatcher.worker()
+        kill(worker, signal.SIGSTOP)
+        for visit in visits:
+            visit.answer(200)
+        await asyncio.sleep(TIMEOUT_SECONDS + 2)
+        kill(worker, signal.SIGCONT)
 
-    async def long_enough() -> bool:
-        return time.monotonic() - began > STALL_SECONDS
+        async def accept_retries():
+            while True:
+                (await gate.visit(2 * DEADLINE)).answer(200)
 
-    await eventually(long_enough, DEADLINE, "time has passed")
-    kill(worker, signal.SIGCONT)
-    await installation.all_closed(1, DEADLINE)
+        accepting = asyncio.create_task(accept_retries())
+        await installation.all_closed(1, DEADLINE)
+        accepting.cancel()
     classes = {row[0] for row in await installation.fetch("select distinct error_class from delivery_attempts")}
     assert classes <= {None, "cut_short"}
     assert await installation.value("select sum(failures) from endpoint_state") == 0
 
 
+@pytest.mark.slow
 async def test_a_stalled_gateway_holds_up_no_other(installation: Installation) -> None:
     gateways = [installation.gateway(), installation.gateway()]
     stalled = gateways[0].worker()

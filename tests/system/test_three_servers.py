@@ -7,6 +7,7 @@ import contextlib
 from pathlib import Path
 
 import asyncpg
+import pytest
 
 from tests.support.cluster import Cluster, three_servers
 from tests.support.installation import eventually
@@ -75,6 +76,7 @@ class Writer:
                 await self._changed.wait()
 
 
+@pytest.mark.slow
 async def test_a_failover_to_the_furthest_standby_loses_nothing_that_was_confirmed(cluster: Cluster) -> None:
     lost, behind = cluster.primary, cluster.standbys[0]
     async with cluster.database() as name:
@@ -97,6 +99,7 @@ async def test_a_failover_to_the_furthest_standby_loses_nothing_that_was_confirm
         await connection.close()
 
 
+@pytest.mark.slow
 async def test_a_server_that_was_lost_comes_back_as_a_standby_of_the_promoted_one(cluster: Cluster) -> None:
     lost = cluster.primary
     cluster.destroy(lost)
@@ -107,6 +110,7 @@ async def test_a_server_that_was_lost_comes_back_as_a_standby_of_the_promoted_on
     assert lost in cluster.standbys
 
 
+@pytest.mark.slow
 async def test_settings_that_were_changed_and_standbys_that_were_killed_are_as_before_for_the_next_test(
     cluster: Cluster,
 ) -> None:
@@ -119,6 +123,7 @@ async def test_settings_that_were_changed_and_standbys_that_were_killed_are_as_b
     assert await cluster.value(cluster.primary, "show synchronous_standby_names") == names
 
 
+@pytest.mark.slow
 def test_nothing_is_left_of_three_servers_whatever_became_of_them() -> None:
     with contextlib.suppress(ZeroDivisionError), three_servers() as cluster:
         folder = Path(cluster.dsn().partition("host=")[2].partition("/pg/")[0])

@@ -4,6 +4,7 @@ secrets. What is one's is not the other's, and a tenant is moved between them as
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -19,6 +20,8 @@ from tests.support.moving import COPIED, TENANT, copy_tenant, leave_tenant
 from tests.support.receiver import Receiver
 from tests.support.verified import assert_right
 from tests.system.conftest import ended, fresh_database
+
+pytestmark = pytest.mark.slow
 
 ACME, GLOBEX = TENANT, "acct_globex"
 CLOSED_SECONDS = 30.0
@@ -135,8 +138,8 @@ async def test_a_tenant_that_is_still_owed_something_does_not_move(
     acme, _ = one.settle(ACME, receiver.url("/always500"))
     assert one.send(acme, "owed").status_code == 202
 
-    assert "still owed deliveries" in copy_tenant(one.dsn, two.dsn)
-    assert "still owed deliveries" in leave_tenant(one.dsn)
+    for output in (copy_tenant(one.dsn, two.dsn), leave_tenant(one.dsn)):
+        assert re.search(rf"ERROR: .*{ACME}", output), output
 
     assert (one.send(acme, "more").status_code, two.send(acme, "more").status_code) == (202, 401)
 

@@ -15,6 +15,8 @@ from tests.support.installation import Installation, Service, add_endpoint, post
 from tests.support.receiver import Receiver
 from tests.support.units import NAMES, command, environment, unit
 
+pytestmark = pytest.mark.slow
+
 CLOSED_SECONDS = 30.0
 PR_SET_MDWE, PR_GET_MDWE, PR_MDWE_REFUSE_EXEC_GAIN = 65, 66, 1
 SHIM = f"""

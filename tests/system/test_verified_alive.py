@@ -7,9 +7,13 @@ import json
 from collections.abc import Iterator
 from typing import Any
 
+import pytest
+
 from tests.support.installation import Installation, add_endpoint, api, eventually, post
 from tests.support.producer import Event, Producer, numbered
 from tests.support.receiver import Receiver
+
+pytestmark = pytest.mark.slow
 
 DEADLINE = 90.0
 TIMES = 3
