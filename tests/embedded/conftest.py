@@ -94,12 +94,21 @@ def data() -> Iterator[Path]:
         yield folder
 
 
+def copy(source, target):
+    """Copy a stopped server's directory. WAL segments are mostly zeros, which are not written."""
+    subprocess.run(["cp", "-a", "--sparse=always", source, target], check=True)
+
+
 @pytest.fixture(scope="package")
 def pristine() -> Iterator[Path]:
     """A data folder with an empty database in it, whose server was stopped; to be copied only."""
     with data_folder() as folder:
         server = EmbeddedServer(folder)
         server.start()
+        # No test needs the template databases, which hold half of the files that each copy would take.
+        for template in ("template0", "template1"):
+            rows(server.superuser_dsn, f"ALTER DATABASE {template} IS_TEMPLATE false")
+            rows(server.superuser_dsn, f"DROP DATABASE {template}")
         server.stop()
         yield folder
 
@@ -107,14 +116,15 @@ def pristine() -> Iterator[Path]:
 @pytest.fixture
 def used(pristine: Path, data: Path) -> Path:
     """A data folder for one test with an empty database in it; copying one is quicker than making one."""
-    subprocess.run(["cp", "-a", str(pristine), str(data)], check=True)
+    copy(pristine, data)
     return data
 
 
 @pytest.fixture(scope="package")
-def pristine_three():
+def pristine_three(pristine):
     """Create three stopped servers with one row in the table `kept`. Tests use copies of this directory."""
     with data_folder() as folder:
+        copy(pristine, folder)
         servers = EmbeddedReplicas(folder, 3, quorum=2)
         servers.start()
         rows(running_dsn(folder), "CREATE TABLE kept AS SELECT 1 AS n")
@@ -125,7 +135,7 @@ def pristine_three():
 @pytest.fixture
 def folder(pristine_three, data):
     """Copy the three stopped servers for one test."""
-    subprocess.run(["cp", "-a", pristine_three, data], check=True)
+    copy(pristine_three, data)
     return data
 
 

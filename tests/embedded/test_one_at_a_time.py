@@ -58,6 +58,7 @@ def test_two_servers_in_one_process_need_two_folders(used: Path, make_server: Ca
         make_server(used).start()
 
 
+@pytest.mark.slow
 def test_a_stopped_server_can_be_started_by_someone_else(
     used: Path, make_server: Callable[..., EmbeddedServer]
 ) -> None:

@@ -18,7 +18,7 @@ from relay.embedded import EmbeddedReplicas, ServerInUse, running_dsn
 from relay.embedded.layout import Layout
 from relay.embedded.postmaster import Postmaster, look_up, pid_path, wait_until
 from relay.embedded.programs import environment, find_programs
-from tests.embedded.conftest import READY_SECONDS, data_folder, message_with, rows
+from tests.embedded.conftest import READY_SECONDS, copy, data_folder, message_with, rows
 
 STREAMING = """
     SELECT application_name, sync_state FROM pg_stat_replication WHERE state = 'streaming' ORDER BY application_name
@@ -29,7 +29,7 @@ STREAMING = """
 def three(pristine_three) -> Iterator[Path]:
     """The folder of three running servers, for tests that only look at them or write a little."""
     with data_folder() as folder:
-        subprocess.run(["cp", "-a", pristine_three, folder], check=True)
+        copy(pristine_three, folder)
         servers = EmbeddedReplicas(folder, 3, quorum=2)
         servers.start()
         try:

@@ -17,7 +17,7 @@ from relay.embedded.layout import Layout
 from relay.embedded.postmaster import Postmaster, look_up, wait_until
 from relay.embedded.programs import find_programs
 from relay.embedded.replication import REPLICAS, is_standby
-from relay.embedded.standing import ALONE_FILE, check_alone
+from relay.embedded.standing import ALONE_FILE, Standing, check_alone, check_promotable
 from relay.embedded.timing import Timing
 from tests.embedded.conftest import READY_SECONDS, OtherUser, as_root, give_up_at, message_with, rows
 
@@ -94,6 +94,7 @@ def all_stream(folder: Path, servers: EmbeddedReplicas, told: list[str] | None =
     return wait_until(look, READY_SECONDS)
 
 
+@pytest.mark.slow
 def test_a_standby_that_was_killed_is_started_again(folder: Path, servers: EmbeddedReplicas) -> None:
     marker = mark(folder, "r2")
     kill(folder, "r2")
@@ -111,15 +112,19 @@ def test_a_standby_whose_folder_is_gone_is_copied_anew(folder: Path, servers: Em
     assert any(str(folder / "pg" / "r1") in line and str(folder / "pg" / "r3") in line for line in told)
 
 
-def test_a_standby_that_does_not_start_is_copied_anew(folder: Path, servers: EmbeddedReplicas) -> None:
-    kill(folder, "r3")
+def test_killed_servers_are_restarted_and_a_standby_that_cannot_start_is_copied_anew(folder, servers) -> None:
+    write(folder)
+    intact = mark(folder, "r2")
+    kill(folder, *REPLICAS)
     control = folder / "pg" / "r3" / "global" / "pg_control"
     control.write_bytes(bytes(len(control.read_bytes())))
-    marker = mark(folder, "r3")
+    damaged = mark(folder, "r3")
     assert all_stream(folder, servers)
-    assert not marker.exists()
+    assert (intact.exists(), damaged.exists()) == (True, False)
+    assert (primary_of(folder), kept(folder)) == (["r1"], [1, 2])
 
 
+@pytest.mark.slow
 def test_a_primary_that_was_killed_is_started_in_its_place_with_all_that_it_had(
     folder: Path, servers: EmbeddedReplicas
 ) -> None:
@@ -174,6 +179,7 @@ def test_a_primary_that_goes_on_without_its_folder_is_ended_before_another_takes
     assert look_up(astray) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("servers", [{"status_query": 1.0}], indirect=True, ids=["short-queries"])
 def test_a_standby_that_does_not_answer_is_started_anew_to_be_compared(folder: Path, servers: EmbeddedReplicas) -> None:
     frozen = pid_of(folder, "r3")
@@ -194,6 +200,7 @@ def test_a_second_primary_may_be_lost_as_the_first(folder: Path, servers: Embedd
     assert kept(folder) == [1, 2, 3]
 
 
+@pytest.mark.slow
 def test_one_standby_alone_is_not_promoted_but_by_a_person(folder: Path, servers: EmbeddedReplicas) -> None:
     kill(folder, "r1", "r2")
     remove(folder, "r1")
@@ -277,18 +284,16 @@ def test_two_primaries_are_refused_with_what_tells_them_apart(folder: Path) -> N
     assert running_dsn(folder) is None
 
 
-def test_one_server_alone_is_no_second_database_beside_copies_of_the_first(folder: Path) -> None:
+def test_one_server_alone_is_neither_a_standby_nor_a_second_database_beside_the_standbys(folder: Path) -> None:
+    (folder / "pg" / "r1" / "standby.signal").touch()
+    with pytest.raises(DataFolderRefused, match=message_with(folder / "pg" / "r1", "--replicas 3")):
+        EmbeddedReplicas(folder).start()
+    assert running_dsn(folder) is None
+
     remove(folder, "r1")
     with pytest.raises(DataFolderRefused, match=message_with("r2", "r3", "--replicas 3")):
         EmbeddedReplicas(folder).start()
     assert not (folder / "pg" / "r1").exists()
-
-
-def test_one_server_alone_is_no_standby(folder: Path) -> None:
-    (folder / "pg" / "r2" / "standby.signal").rename(folder / "pg" / "r1" / "standby.signal")
-    with pytest.raises(DataFolderRefused, match=message_with(folder / "pg" / "r1", "--replicas 3")):
-        EmbeddedReplicas(folder).start()
-    assert running_dsn(folder) is None
 
 
 @pytest.mark.slow
@@ -433,6 +438,11 @@ def test_an_ordinary_user_can_run_all_three(data: Path, nobody: OtherUser) -> No
         assert len(rows(address(data), STREAMING)) == 2
         relay.communicate(timeout=READY_SECONDS)
         assert relay.returncode == 0
+
+
+def test_the_only_remaining_standby_is_not_promoted(tmp_path: Path) -> None:
+    with pytest.raises(DataFolderRefused, match=message_with(tmp_path / "pg" / "r3" / "standby.signal")):
+        check_promotable(tmp_path, REPLICAS, Standing(primary=None, standbys=("r3",), gone=("r1", "r2")))
 
 
 def test_a_former_primary_that_was_put_back_is_not_started_alone(tmp_path: Path) -> None:

@@ -22,6 +22,7 @@ def test_a_throwaway_server_makes_databases_and_is_gone_afterwards() -> None:
     assert not folder.exists()
 
 
+@pytest.mark.slow
 def test_a_server_whose_run_of_tests_was_killed_is_removed(used: Path) -> None:
     with holder(used) as run:
         run.kill()
@@ -31,6 +32,7 @@ def test_a_server_whose_run_of_tests_was_killed_is_removed(used: Path) -> None:
     assert not used.exists()
 
 
+@pytest.mark.slow
 def test_a_server_of_another_run_is_left_alone(used: Path) -> None:
     with holder(used) as run:
         remove_if_left(used)
