@@ -13,7 +13,13 @@ from tests.support.receiver import Receiver
 
 @pytest.fixture
 def house(database_dsn: str, database: Database) -> House:
-    return House(database_dsn, database)
+    return House(database_dsn, database, housekeeping=False)
+
+
+@pytest.fixture
+def housekeeping(house: House) -> None:
+    """Run the housekeeping loops too. Their first rounds cost more than most tests do."""
+    house.housekeeping = True
 
 
 @pytest.fixture

@@ -11,6 +11,7 @@ import pytest
 from relay.dispatcher.announced import Announced
 from relay.store.announcing import Look, ReadyLane, Row
 from relay.store.queue import FIRST_LANE
+from tests.support.variants import slow_after
 
 LANE, OTHER, LAST = UUID(int=10), UUID(int=20), UUID(int=30)
 
@@ -127,7 +128,7 @@ def test_no_number_of_lanes_in_doubt_leaves_one_that_answers_less() -> None:
 
 
 @pytest.mark.parametrize("is_doubtful", [False, True], ids=["that answer", "in doubt"])
-@pytest.mark.parametrize("count", [1, 30], ids=["of one row", "deep"])
+@pytest.mark.parametrize("count", slow_after(1, [1, 30]), ids=["of one row", "deep"])
 def test_where_lanes_are_more_than_places_each_has_its_turn(is_doubtful: bool, count: int) -> None:
     """Whatever is announced is claimed before the next look, and something else is due in its stead."""
     memory, told = Announced(most=100), dict.fromkeys(range(1, 151), 0)

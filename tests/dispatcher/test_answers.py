@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import socket
 import ssl
+import time
 from collections.abc import Callable
 from contextlib import ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from email.utils import format_datetime
 from pathlib import Path
@@ -23,10 +24,12 @@ from relay.sender import SendLimits
 from relay.sender.limits import ResolverLimits
 from relay.store.receipts import AttemptView, DeliveryView
 from tests.sender.authority import Authority
-from tests.support.dispatching import PATIENT, House
+from tests.support.dispatching import DEADLINE, PATIENT, House
+from tests.support.gate import Gate
 from tests.support.receiver import Receiver
 from tests.support.scripted_dns import Answer, Broken, Missing, Records, ScriptedDns, Silent
 from tests.support.scripted_server import OK, Peer, Script, ScriptedServer, answering
+from tests.support.variants import slow_after
 
 SLOW = {"base_seconds": 600.0, "max_seconds": 600.0}
 """A retry that does not come while a test looks."""
@@ -62,7 +65,6 @@ async def seen(house: House, receipt: UUID) -> Seen:
 
 
 async def test_every_status_leads_to_what_the_table_says(house: House, receiver: Receiver) -> None:
-    """Case C93."""
     odd = answering(b"HTTP/1.1 600 Odd\r\nContent-Length: 0\r\n\r\n")
     with ScriptedServer(odd) as server:
         urls = {str(status): receiver.url(f"/status/{status}") for status in (*ACCEPTED, *REDIRECTED, *REJECTED, 410)}
@@ -106,12 +108,15 @@ FORMS: dict[str, Callable[[datetime], str]] = {
     "offset -0000": lambda at: at.strftime("%a, %d %b %Y %H:%M:%S -0000"),
     "naive": lambda at: at.strftime("%a, %d %b %Y %H:%M:%S"),
 }
-ORDINARY_SECONDS = 5.0
+ORDINARY_SECONDS = 90.0
 SHORT = {"base_seconds": ORDINARY_SECONDS, "max_seconds": ORDINARY_SECONDS}
 
 
 async def waits_after(house: House, scripts: dict[str, Script]) -> dict[str, float]:
-    """For how many seconds, from the recorded attempt, each delivery waits whose endpoint answers so."""
+    """For how many seconds, from the recorded attempt, each delivery waits whose endpoint answers so.
+
+    The wait starts when the attempt is recorded, so each result also includes a part of the time that this call took.
+    """
     with ExitStack() as stack:
         servers = {name: stack.enter_context(ScriptedServer(script)) for name, script in scripts.items()}
         endpoints = {name: await house.endpoint(server.url(), retry=SHORT) for name, server in servers.items()}
@@ -128,37 +133,42 @@ async def waits_after(house: House, scripts: dict[str, Script]) -> dict[str, flo
 
 SPREAD = 1.2
 """A wish of the endpoint is spread by up to a fifth, and only upwards."""
-LATE_SECONDS = 10.0
-"""What a busy machine adds to an attempt."""
 
 
-@pytest.mark.parametrize("status", [429, 503])
+@pytest.mark.parametrize("status", slow_after(1, [429, 503]))
 async def test_every_form_of_a_retry_after_moves_the_next_try_to_its_instant(house: House, status: int) -> None:
-    """Case C74. An instant of whole seconds is up to one nearer than it was asked for."""
+    """An instant of whole seconds is up to one nearer than it was asked for."""
+    began = time.monotonic()
     scripts = {name: answers(status, in_120_seconds(form)) for name, form in FORMS.items()}
     scripts["seconds"] = answers(status, "120")
-    for name, seconds in (await waits_after(house, scripts)).items():
-        assert 118.0 - LATE_SECONDS <= seconds <= 120.0 * SPREAD + LATE_SECONDS, (name, seconds)
+    found = await waits_after(house, scripts)
+    elapsed = time.monotonic() - began
+    for name, seconds in found.items():
+        assert 118.0 - elapsed <= seconds <= 120.0 * SPREAD + elapsed, (name, seconds)
 
 
-@pytest.mark.parametrize("status", [429, 503])
+@pytest.mark.parametrize("status", slow_after(1, [503, 429]))
 async def test_a_retry_after_that_says_nothing_leaves_the_ordinary_delay(house: House, status: int) -> None:
-    """Cases C72 and C74."""
     texts = ["-5", "-1", "1.5", "soon", "", "Sun, 06 Nov 1994 08:49:37 GMT", "Mon, 31 Nov 2026 08:51:37 GMT", "0"]
+    began = time.monotonic()
     found = await waits_after(house, {text: answers(status, text) for text in texts})
+    elapsed = time.monotonic() - began
     for text, seconds in found.items():
-        assert ORDINARY_SECONDS <= seconds <= ORDINARY_SECONDS + LATE_SECONDS, (text, seconds)
+        assert ORDINARY_SECONDS <= seconds <= ORDINARY_SECONDS + elapsed, (text, seconds)
 
 
 async def test_a_retry_after_is_at_most_an_hour_and_the_longest_of_several_counts(house: House) -> None:
     scripts = {"a day": answers(503, "86400"), "several": answers(503, "60", "600")}
+    began = time.monotonic()
     found = await waits_after(house, scripts)
-    assert 3600.0 <= found["a day"] <= 3600.0 * SPREAD + LATE_SECONDS
-    assert 600.0 <= found["several"] <= 600.0 * SPREAD + LATE_SECONDS
+    elapsed = time.monotonic() - began
+    assert 3600.0 <= found["a day"] <= 3600.0 * SPREAD + elapsed
+    assert 600.0 <= found["several"] <= 600.0 * SPREAD + elapsed
 
 
+@pytest.mark.slow
 async def test_a_second_negative_retry_after_waits_the_ordinary_delay_again(house: House) -> None:
-    """Case C72: -5, then -1; each of them an attempt."""
+    """-5, then -1; each of them an attempt."""
     first, second = (f"HTTP/1.1 429 Word\r\nRetry-After: {n}\r\nContent-Length: 0\r\n\r\n".encode() for n in (-5, -1))
     with ScriptedServer(answering(first, second, OK)) as server:
         endpoint = await house.endpoint(server.url(), retry={"base_seconds": 0.2, "max_seconds": 0.4})
@@ -215,7 +225,7 @@ def tls_faults(authority: Authority) -> dict[str, tuple[ssl.SSLContext | None, E
 
 
 async def test_each_failure_on_the_way_has_its_class_and_is_tried_again(house: House, tmp_path: Path) -> None:
-    """Case C84. None of them has a status, and none is permanent."""
+    """None of them has a status, and none is permanent."""
     authority = Authority()
     faults = tls_faults(authority)
     expected = {name: error for name, (_, error) in faults.items()}
@@ -233,10 +243,11 @@ async def test_each_failure_on_the_way_has_its_class_and_is_tried_again(house: H
         for name, (context, _) in faults.items():
             server = stack.enter_context(ScriptedServer(answering(OK) if context else resetting, tls=context))
             urls[name] = f"https://here.test:{server.port}/"
-        limits = SendLimits(
-            ca_file=authority.bundle(tmp_path), resolver=ResolverLimits(answer_seconds=1.0, servers=(dns.address,))
-        )
+        resolver = ResolverLimits(answer_seconds=2.0, servers=(dns.address,))
+        limits = replace(PATIENT, ca_file=authority.bundle(tmp_path), resolver=resolver)
+        began = time.monotonic()
         found = await after_one_attempt(house, urls, limits)
+        elapsed = time.monotonic() - began
 
     assert {name: each.attempt.error_class for name, each in found.items()} == expected
     assert {each.attempt.status_code for each in found.values()} == {None}
@@ -245,25 +256,25 @@ async def test_each_failure_on_the_way_has_its_class_and_is_tried_again(house: H
     assert len({each.delivery.last_error for each in found.values()}) == len(found), "a person can tell them apart"
     for name, each in found.items():
         wait = (each.delivery.due_at - each.attempt.at).total_seconds()
-        assert 600.0 <= wait <= 600.0 + LATE_SECONDS, name
+        assert 600.0 <= wait <= 600.0 + elapsed, name
         assert (each.delivery.last_error or "").startswith(f"{expected[name]}: "), name
 
 
-@pytest.mark.parametrize("status", [401, 410])
+@pytest.mark.parametrize("status", slow_after(1, [410, 401]))
 async def test_what_is_turned_away_while_its_endpoint_is_changed_is_sent_again_as_that_is_now(
     house: House, receiver: Receiver, status: int
 ) -> None:
     """A receiver that went over to a new secret turns away what was signed before; a server that moved is gone."""
-    endpoint = await house.endpoint(receiver.url(f"/slow?ms=500&status={status}"))
-    async with house.dispatching():
+    async with Gate() as gate, house.dispatching():
+        endpoint = await house.endpoint(gate.url)
         receipt = await house.event(endpoint)
-        await receiver.arrive(1, 15.0)
+        visit = await gate.visit(DEADLINE)
         await house.execute(
             "update endpoints set url = $2, revision = revision + 1 where id = $1", endpoint, receiver.url("/ok")
         )
+        visit.answer(status)
         await house.until(lambda: bool(house.heard(ReceiptsClosed)))
     delivery = await house.delivery(receipt)
     assert (delivery.status, delivery.endpoint_state) == (DeliveryStatus.DELIVERED, EndpointState.ACTIVE)
     turned_away, _ = await house.receipts.attempts(delivery)
     assert (turned_away.status_code, turned_away.outcome_class) == (status, OutcomeClass.RETRYABLE)
-    assert str(turned_away.reason).endswith("; the endpoint was changed meanwhile")

@@ -13,14 +13,13 @@ from relay.domain.receipt import ReceiptOutcome
 from relay.domain.telemetry import DeliveriesClaimed, LaneHeld, LoopCrashed, ReceiptsClosed
 from relay.store.faults import StoreRefused, StoreUnavailable
 from relay.store.queue import Queue, Recorded
-from tests.support.dispatching import RETRY, TUNING, House
+from tests.support.dispatching import DEADLINE, RETRY, TUNING, House
 from tests.support.gate import Gate
 from tests.support.receiver import Receiver
 
 SENDS, AHEAD = 4, 4
 SMALL = replace(TUNING, claim=ClaimTuning(batch=AHEAD, lease_seconds=60.0, poll_seconds=0.05), concurrency=SENDS)
-EVENTS = 60
-DEADLINE = 15.0
+EVENTS = 24
 
 
 class Recording:
@@ -61,7 +60,7 @@ async def test_no_more_is_claimed_than_there_is_room_for_while_outcomes_cannot_b
     async with house.dispatching(SMALL):
         receipts = await house.events(EVENTS, endpoint)
         # each round of the recorder waits twice as long: time for many claims, if there were any
-        await house.until(lambda: recording.failed >= 5 and len(receiver.received()) >= SENDS)
+        await house.until(lambda: recording.failed >= 4 and len(receiver.received()) >= SENDS)
         assert len(receiver.received()) <= claimed(house) <= SENDS + AHEAD
         recording.fault = None
         await house.until(lambda: closed(house) == EVENTS)
@@ -79,7 +78,7 @@ async def test_a_lane_that_an_answer_closed_stays_shut_while_that_cannot_be_writ
         await house.until(lambda: recording.failed > 0)
         await house.event(await house.endpoint(receiver.url("/ok")))
         # the claimer goes round for the others, and passes the lane each time
-        await house.until(lambda: recording.failed >= 5 and len(receiver.received("/ok")) == 1)
+        await house.until(lambda: recording.failed >= 4 and len(receiver.received("/ok")) == 1)
         assert len(receiver.received("/429")) == 1
         recording.fault = None
         await house.until(lambda: closed(house) == 1 and bool(house.heard(LaneHeld)))

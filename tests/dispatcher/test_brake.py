@@ -14,16 +14,17 @@ from pathlib import Path
 import pytest
 
 from relay.broker import RedisStreams, read_address
-from relay.dispatcher import consumer, mode
+from relay.dispatcher.consumer import ConsumerTuning
 from relay.domain.telemetry import AttemptsRecorded, BrokerModeChanged
 from tests.support.dispatching import TUNING, House
 from tests.support.installation import LOOPBACK
 from tests.support.receiver import Receiver
 from tests.support.stream_server import StreamServer, valkey
+from tests.support.variants import slow_after
+from tests.support.world import hurried_ambient
 
-REST, WINDOW = 0.1, 3.0
-MOST_LOSSES = 2 + log2(1 + WINDOW / REST)
-"""Each rest is twice the one before."""
+REST, WINDOW = 0.1, 1.5
+QUICK = replace(TUNING, sweep_seconds=1.0, broker_rest_seconds=REST, consumer=ConsumerTuning(reclaim_every_seconds=0.5))
 
 COMMANDS = ("xreadgroup", "xautoclaim", "xack", "xdel", "xadd", "xrange", "eval")
 USER = "relay"
@@ -69,10 +70,10 @@ async def flushed(server: StreamServer) -> AsyncIterator[None]:
 
 
 TRIGGERS: dict[str, Callable[[StreamServer], AbstractAsyncContextManager[None]]] = {
+    "flushed": flushed,
     **{f"without {command}": partial(refusing, command) for command in COMMANDS},
     "full": partial(full, "noeviction"),
     "evicting": partial(full, "allkeys-lru"),
-    "flushed": flushed,
 }
 
 
@@ -84,17 +85,13 @@ def attempted(house: House) -> int:
     return sum(len(told.attempts) for told in house.heard(AttemptsRecorded))
 
 
-@pytest.mark.parametrize("trigger", TRIGGERS)
+@pytest.mark.parametrize("trigger", slow_after(1, TRIGGERS))
 async def test_a_broker_that_comes_and_goes_is_left_alone_for_longer_each_time(
-    house: House, receiver: Receiver, server: StreamServer, monkeypatch: pytest.MonkeyPatch, trigger: str
+    house: House, receiver: Receiver, server: StreamServer, trigger: str
 ) -> None:
-    for room, name in ((mode, "REST_SECONDS"), (consumer, "PROBE_SECONDS")):
-        monkeypatch.setattr(room, name, REST)
-    monkeypatch.setattr(mode, "LONGEST_REST_SECONDS", 2.0)
-    monkeypatch.setattr(consumer, "RECLAIM_EVERY_SECONDS", 0.5)
     endpoint = await house.endpoint(receiver.url("/ok"))
     broker = RedisStreams(read_address(f"redis://{USER}:pw@{LOOPBACK}:{server.port}"), consumer="one", emit=house.ear)
-    async with house.dispatching(replace(TUNING, sweep_seconds=1.0), broker=broker):
+    async with house.dispatching(QUICK, broker=broker, ambient=hurried_ambient(REST)):
         await house.until(lambda: modes(house) == [True])
         sent = 0
         async with TRIGGERS[trigger](server):
@@ -103,7 +100,10 @@ async def test_a_broker_that_comes_and_goes_is_left_alone_for_longer_each_time(
                 await house.events(5, endpoint)
                 sent += 5
                 await house.until(lambda: attempted(house) >= sent)  # noqa: B023 - it is over with this round
-        assert modes(house).count(False) <= MOST_LOSSES, modes(house)
+            if trigger.startswith("without"):
+                await house.until(lambda: False in modes(house))
+        # Each rest is twice as long as the one before.
+        assert modes(house).count(False) <= 2 + log2(1 + (time.monotonic() - began) / REST), modes(house)
         await house.until(lambda: modes(house)[-1])
         await house.events(5, endpoint)
         await house.until(lambda: attempted(house) >= sent + 5)

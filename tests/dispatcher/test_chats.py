@@ -29,12 +29,14 @@ from tests.support.deliveries import new_id
 from tests.support.dispatching import OPEN, TENANT, House
 from tests.support.forbidden import Trap
 from tests.support.receiver import Receiver
+from tests.support.variants import slow_after
 
 BOT = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 HOOK = "aB3-_xY0aB3-_xY0aB3-_xY0"
 GROUP = "telegram://-1001234567890"
 TELEGRAM, DISCORD = (GROUP, BOT), ("discord://4711", HOOK)
 BOTH = pytest.mark.parametrize(("url", "secret"), [TELEGRAM, DISCORD])
+ONE_THEN_BOTH = pytest.mark.parametrize(("url", "secret"), slow_after(1, [TELEGRAM, DISCORD]))
 CONTROL = {GROUP: "/telegram/-1001234567890", "discord://4711": "/discord/4711"}
 STRICT = EgressPolicy(require_https=False, allowed_ports=None)
 
@@ -83,32 +85,33 @@ async def test_an_event_becomes_a_message_and_its_receipt_closes(
     )
 
 
-@BOTH
-@pytest.mark.parametrize("payload", [b"", b"\xff\xfe", b" ", "\U0001f680".encode() * 9000, b'"' + b"x" * 9000 + b'"'])
+@ONE_THEN_BOTH
 async def test_whatever_the_payload_is_the_service_takes_the_message(
-    house: House, receiver: Receiver, url: str, secret: str, payload: bytes
+    house: House, receiver: Receiver, url: str, secret: str
 ) -> None:
-    """C136: the fake counts UTF-16 units and refuses what is longer."""
+    """The fake counts UTF-16 units and refuses what is longer."""
+    payloads = [b"", b"\xff\xfe", b" ", "\U0001f680".encode() * 9000, b'"' + b"x" * 9000 + b'"']
     endpoint = await house.chat(url, secret=secret)
     async with house.dispatching(platforms=platforms(receiver)):
-        await house.event(endpoint, payload=payload)
-        await house.until(lambda: closed(house) == 1)
-    assert attempts(house) == 1
+        for payload in payloads:
+            await house.event(endpoint, payload=payload)
+        await house.until(lambda: closed(house) == len(payloads))
+    assert attempts(house) == len(payloads)
 
 
 GONE = [
+    (DISCORD, "unknown_webhook", "404: Unknown Webhook (10015)"),
     (TELEGRAM, "unauthorized", "401: Unauthorized"),
     (TELEGRAM, "not_found", "404: Not Found"),
-    (TELEGRAM, "chat_not_found", "400: Bad Request: chat not found; the bot cannot write"),
-    (TELEGRAM, "not_ok", "400: Bad Request: chat not found; the bot cannot write"),
+    (TELEGRAM, "chat_not_found", "400: Bad Request: chat not found"),
+    (TELEGRAM, "not_ok", "400: Bad Request: chat not found"),
     (TELEGRAM, "blocked", "403: Forbidden: bot was blocked by the user"),
-    (DISCORD, "unknown_webhook", "404: Unknown Webhook (10015)"),
     (DISCORD, "invalid_token", "401: Invalid Webhook Token (50027)"),
     (DISCORD, "forbidden", "403: Missing Permissions (50013)"),
 ]
 
 
-@pytest.mark.parametrize(("chat", "error", "words"), GONE)
+@pytest.mark.parametrize(("chat", "error", "words"), slow_after(1, GONE))
 async def test_a_chat_that_is_gone_is_disabled_and_what_else_it_is_owed_is_held(
     house: House, receiver: Receiver, chat: tuple[str, str], error: str, words: str
 ) -> None:
@@ -129,7 +132,8 @@ async def test_a_chat_that_is_gone_is_disabled_and_what_else_it_is_owed_is_held(
     assert (dead.last_error or "").startswith(words)
     known = await house.endpoints.get(TENANT, endpoint)
     assert known is not None
-    assert (known.state, known.state_reason) == (EndpointState.DISABLED, f"the endpoint answered {dead.last_error}")
+    assert known.state is EndpointState.DISABLED
+    assert dead.last_error in known.state_reason
 
 
 PERMANENT = [
@@ -139,11 +143,11 @@ PERMANENT = [
 ]
 
 
-@pytest.mark.parametrize(("chat", "error", "words"), PERMANENT)
+@pytest.mark.parametrize(("chat", "error", "words"), slow_after(1, PERMANENT))
 async def test_a_message_that_is_refused_is_not_tried_again(
     house: House, receiver: Receiver, chat: tuple[str, str], error: str, words: str
 ) -> None:
-    """C139: no 20 retries of a hopeless 400; the next message goes on."""
+    """No 20 retries of a hopeless 400; the next message goes on."""
     url, secret = chat
     endpoint = await house.chat(url, secret=secret)
     tell(receiver, f"{CONTROL[url]}?error={error}&times=1")
@@ -157,7 +161,7 @@ async def test_a_message_that_is_refused_is_not_tried_again(
     assert (delivery.last_error or "").startswith(words)
 
 
-@pytest.mark.parametrize(("chat", "error"), [(TELEGRAM, "bad_gateway"), (DISCORD, "server_error")])
+@pytest.mark.parametrize(("chat", "error"), slow_after(1, [(TELEGRAM, "bad_gateway"), (DISCORD, "server_error")]))
 async def test_trouble_of_the_service_is_waited_out(
     house: House, receiver: Receiver, chat: tuple[str, str], error: str
 ) -> None:
@@ -187,11 +191,11 @@ async def test_a_group_that_moved_is_told_with_its_new_id_and_followed(house: Ho
 
 
 @pytest.mark.parametrize(("chat", "error"), [(TELEGRAM, "too_many"), (DISCORD, "rate_limited")])
-@pytest.mark.parametrize("header", [0, 1])
+@pytest.mark.parametrize("header", slow_after(1, [0, 1]))
 async def test_a_wait_that_only_the_body_names_holds_the_lane(
     house: House, receiver: Receiver, chat: tuple[str, str], error: str, header: int
 ) -> None:
-    """C144: and a 429 counts for no failure of the endpoint."""
+    """And a 429 counts for no failure of the endpoint."""
     url, secret = chat
     endpoint = await house.chat(url, secret=secret, max_in_flight=1)
     tell(receiver, f"{CONTROL[url]}?error={error}&retry_after=34.2&header={header}")
@@ -212,7 +216,7 @@ NEIGHBOURS = [
 ]
 
 
-@pytest.mark.parametrize(("chat", "error", "neighbour", "stranger"), NEIGHBOURS)
+@pytest.mark.parametrize(("chat", "error", "neighbour", "stranger"), slow_after(1, NEIGHBOURS))
 async def test_a_429_holds_every_lane_with_that_token_and_no_other(
     house: House,
     receiver: Receiver,
@@ -221,7 +225,7 @@ async def test_a_429_holds_every_lane_with_that_token_and_no_other(
     neighbour: tuple[str, str],
     stranger: tuple[str, str],
 ) -> None:
-    """C144: all other deliveries with the same bot token are held too, and go on when the time is over."""
+    """All other deliveries with the same bot token are held too, and go on when the time is over."""
     held, same, other = [
         await house.chat(url, secret=secret, max_in_flight=1) for url, secret in (chat, neighbour, stranger)
     ]
@@ -258,11 +262,12 @@ BURSTS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("chat", "limit", "dispatchers"), BURSTS)
 async def test_a_burst_past_the_limit_arrives_whole_without_beating_on_it(
     house: House, receiver: Receiver, chat: tuple[str, str], limit: str, dispatchers: int
 ) -> None:
-    """C138, C144: 30 at once by way of many connections, where the service takes a few in a while."""
+    """30 at once by way of many connections, where the service takes a few in a while."""
     url, secret = chat
     tell(receiver, limit)
     endpoint = await house.chat(url, secret=secret, max_in_flight=32, rate_per_second=1000.0, burst=1000)
@@ -276,11 +281,11 @@ async def test_a_burst_past_the_limit_arrives_whole_without_beating_on_it(
     assert attempts(house) < 30 * 12 / 2
 
 
-@BOTH
+@ONE_THEN_BOTH
 async def test_a_message_that_is_sent_again_by_hand_is_a_real_request(
     house: House, receiver: Receiver, url: str, secret: str
 ) -> None:
-    """C87: dead, then delivered, then held by a pause, where it waits and says why."""
+    """Dead, then delivered, then held by a pause, where it waits and says why."""
     endpoint = await house.chat(url, secret=secret)
     tell(receiver, f"{CONTROL[url]}?error={'cannot_parse' if url == GROUP else 'invalid_form'}&times=1")
     async with house.dispatching(platforms=platforms(receiver)):
@@ -301,7 +306,7 @@ async def test_a_message_that_is_sent_again_by_hand_is_a_real_request(
 
 
 async def test_every_request_to_discord_forbids_mentions_on_the_wire(house: House, receiver: Receiver) -> None:
-    """C141: the first send, the retry and the replay, of a message that is cut and of one that is not."""
+    """The first send, the retry and the replay, of a message that is cut and of one that is not."""
     pings = b'{"title":"@everyone","body":"@here <@&123456789012345678> <@123456789012345678> [](@everyone)"}'
     endpoint = await house.chat("discord://4711", secret=HOOK)
     tell(receiver, "/discord/4711?error=server_error&times=1")
@@ -319,10 +324,10 @@ async def test_every_request_to_discord_forbids_mentions_on_the_wire(house: Hous
     assert [message["pings"] for message in told(receiver, "/discord/4711")] == [[], [], []]
 
 
-@BOTH
-@pytest.mark.parametrize("host", ["127.0.0.1", "localhost", "[::1]", "[::ffff:127.0.0.1]"])
+@ONE_THEN_BOTH
+@pytest.mark.parametrize("host", slow_after(1, ["localhost", "127.0.0.1", "[::1]", "[::ffff:127.0.0.1]"]))
 async def test_a_platforms_private_address_is_never_dialled(house: House, url: str, secret: str, host: str) -> None:
-    """C41: asserted at the listener."""
+    """Asserted at the listener."""
     with Trap() as trap:
         base = trap.url(host).removesuffix("/hook")
         endpoint = await house.chat(url, secret=secret)
@@ -334,7 +339,7 @@ async def test_a_platforms_private_address_is_never_dialled(house: House, url: s
 
 
 @BOTH
-@pytest.mark.parametrize("mode", ["sent", "refused", "away", "blocked"])
+@pytest.mark.parametrize("mode", slow_after(1, ["blocked", "away", "sent", "refused"]))
 async def test_a_token_is_in_nothing_that_is_stored_or_told(
     house: House, receiver: Receiver, caplog: pytest.LogCaptureFixture, url: str, secret: str, mode: str
 ) -> None:

@@ -11,6 +11,8 @@ from tests.support.dispatching import House
 from tests.support.installation import eventually
 from tests.support.world import Ear
 
+pytestmark = pytest.mark.usefixtures("housekeeping")
+
 AN_OLD_NAME = (
     "insert into signed_requests (tenant, source, digest, fingerprint, expires_at)"
     " values ('acct_default', 'billing', '', '', now())"
@@ -27,21 +29,19 @@ async def rows_become(house: House, table: str, number: int) -> None:
     async def are_so_many() -> bool:
         return await left(house, table) == number
 
-    await eventually(are_so_many, 15, f"{table} has {number} rows")
+    await eventually(are_so_many, 30, f"{table} has {number} rows")
 
 
-async def test_a_dispatcher_makes_the_days_and_lets_go_of_what_is_old(
-    house: House, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_dispatcher_makes_the_days_and_lets_go_of_what_is_old(house: House) -> None:
     """More rows than go at once, of all tenants."""
-    monkeypatch.setattr(condenser, "BATCH", 10)
     await house.execute(
         "insert into dead_letter_minutes"
         " values ('acct_default', date_trunc('day', now()) - interval '1 minute', 'a', 'exhausted', 3)"
     )
     await house.execute(
         "insert into open_receipt_days"
-        " select 't' || n, (now() at time zone 'UTC')::date - 31, '{1}' from generate_series(1, 35) n"
+        " select 't' || n, (now() at time zone 'UTC')::date - 31, '{1}' from generate_series(1, $1) n",
+        2 * condenser.BATCH + 5,
     )
     async with house.dispatching():
         await rows_become(house, "dead_letter_days", 1)

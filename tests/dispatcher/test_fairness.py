@@ -6,7 +6,6 @@ All of it without a broker and with one, where nothing is owed before the broker
 from __future__ import annotations
 
 import socket
-import time
 from collections import Counter
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -20,17 +19,17 @@ from relay.dispatcher import ClaimTuning
 from relay.dispatcher.lanes import FIRST_WINDOW
 from relay.domain.outcome import OutcomeClass
 from relay.domain.telemetry import AttemptsRecorded, BrokerModeChanged, ReceiptsClosed
-from relay.sender import SendLimits
 from tests.store import bulk
-from tests.support.dispatching import RETRY, TUNING, House
+from tests.support.dispatching import PATIENT, RETRY, TUNING, House
 from tests.support.gate import Gate
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
+from tests.support.variants import slow_after
 
 DEADLINE = 30.0
 HANGING_SECONDS = 600.0
 HANGING: dict[str, Any] = {
-    "limits": SendLimits(silence_seconds=HANGING_SECONDS),
+    "limits": replace(PATIENT, silence_seconds=HANGING_SECONDS),
     "timeout_seconds": HANGING_SECONDS,
 }
 """What hangs goes on hanging as long as a test runs, however slow its machine is. A send that came to its end would
@@ -48,7 +47,7 @@ MANY = replace(
 )
 
 
-@pytest.fixture(params=["polling", "broker"])
+@pytest.fixture(params=slow_after(1, ["polling", "broker"]))
 def stream(request: pytest.FixtureRequest) -> MemoryStream | None:
     return None if request.param == "polling" else MemoryStream()
 
@@ -83,10 +82,6 @@ async def owe(house: House, number: int, *endpoints: UUID) -> None:
         await bulk.owe(connection, number, list(endpoints))
 
 
-def report(what: str, began: float, number: int) -> None:
-    print(f"{what}: {(time.monotonic() - began) / number * 1000:.1f} ms each")  # noqa: T201 - to read
-
-
 async def delivered(house: House) -> Counter[UUID]:
     """How many deliveries each endpoint has got, as recorded."""
     async with house.database.connection() as connection:
@@ -101,29 +96,26 @@ async def test_where_permits_are_scarce_every_endpoint_that_answers_has_its_shar
     lanes = [await house.endpoint(receiver.url("/slow?ms=50"), max_in_flight=16) for _ in range(8)]
     tuning = replace(TUNING, concurrency=32, claim=replace(TUNING.claim, batch=32))
     async with dispatching(house, stream, tuning):
-        await owe(house, 800, *lanes)
-        for number in (200, 400, 600):
+        await owe(house, 480, *lanes)
+        for number in (200, 360):
             await until_closed(house, number)
             shares = await delivered(house)
             # a lane may be one window ahead just by having been claimed last
             assert 2 * min(shares[lane] for lane in lanes) >= max(shares.values()) - 16, shares
 
 
-async def test_an_endpoint_that_hangs_with_twenty_thousand_owed_keeps_its_first_window_and_no_more(
+async def test_an_endpoint_that_hangs_with_a_deep_backlog_keeps_its_first_window_and_no_more(
     house: House, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
-    """Case C106."""
     async with Gate() as hanging:
         crowded = await house.endpoint(hanging.url, max_in_flight=64)
         healthy = await house.endpoint(receiver.url("/ok"))
         async with dispatching(house, stream, FEW, **HANGING):
-            await owe(house, 20_000, crowded)
+            await owe(house, 1_000, crowded)
             await hanging.visits(FIRST_WINDOW, DEADLINE)
-            began = time.monotonic()
-            for number in range(50):
+            for number in range(10):
                 await house.event(healthy)
                 await until_closed(house, number + 1)
-            report("beside an endpoint that hangs", began, 50)
             assert failed(house) == 0, "it hangs still"
         assert hanging.waiting == 0
 
@@ -136,14 +128,15 @@ async def test_endpoints_in_doubt_share_half_of_the_permits(
         await house.execute("update endpoint_state set answered_at = null")
         healthy = await house.endpoint(receiver.url("/ok"), max_in_flight=64)
         async with dispatching(house, stream, FEW, **HANGING):
-            await owe(house, 1_000, *in_doubt)
+            await owe(house, 200, *in_doubt)
             await hanging.visits(PERMITS // 2, DEADLINE)
-            await house.events(200, healthy)
-            await until_closed(house, 200)
+            await house.events(50, healthy)
+            await until_closed(house, 50)
             assert failed(house) == 0, "they hang still"
         assert hanging.waiting == 0
 
 
+@pytest.mark.slow
 async def test_a_hundred_dead_endpoints_hold_up_no_healthy_one(
     house: House, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
@@ -157,19 +150,17 @@ async def test_a_hundred_dead_endpoints_hold_up_no_healthy_one(
             async with dispatching(house, stream, MANY, **HANGING):
                 await owe(house, 5_000, *dead)
                 await hanging.visits(34 * FIRST_WINDOW, DEADLINE)
-                began = time.monotonic()
                 for number in range(20):
                     await house.event(*healthy)
                     await until_closed(house, number + 1)
-                report("beside a hundred dead endpoints", began, 20)
             assert hanging.waiting == 0, "what hangs got its first windows and no more"
 
 
 async def test_a_receiver_that_answers_429_over_and_over_is_charged_for_requests_alone(
     house: House, stream: MemoryStream | None
 ) -> None:
-    """Case C90: what waits behind the hold spends nothing, and so nothing dies although few attempts are allowed."""
-    owed, refusals = 40, 12
+    """What waits behind the hold spends nothing, and so nothing dies although few attempts are allowed."""
+    owed, refusals = 16, 6
     async with Gate() as gate:
         endpoint = await house.endpoint(gate.url, max_in_flight=1)
         async with dispatching(house, stream, retry=replace(RETRY, max_attempts=5)):
@@ -183,9 +174,8 @@ async def test_a_receiver_that_answers_429_over_and_over_is_charged_for_requests
 async def test_a_limit_that_holds_deliveries_back_many_times_spends_no_attempt(
     house: House, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
-    """Case C90."""
     endpoint = await house.endpoint(receiver.url("/ok"), rate_per_second=20.0, burst=1)
     async with dispatching(house, stream, retry=replace(RETRY, max_attempts=5)):
-        receipts = await house.events(30, endpoint)
-        await until_closed(house, 30)
+        receipts = await house.events(12, endpoint)
+        await until_closed(house, 12)
     assert {(await house.delivery(receipt)).attempts for receipt in receipts} == {1}

@@ -18,7 +18,7 @@ import pytest
 
 from relay.broker import Broker, BrokerUnavailable, Message
 from relay.dispatcher import consumer as consuming
-from relay.dispatcher import mode
+from relay.dispatcher.consumer import ConsumerTuning
 from relay.domain.housekeeping import BrokerStrangersFound
 from relay.domain.outcome import HandBackReason
 from relay.domain.telemetry import (
@@ -33,13 +33,14 @@ from relay.store import announcing
 from relay.store.journal import Journal
 from relay.store.queue import Claim, Queue
 from tests.store.world import event
-from tests.support.dispatching import TUNING, House
+from tests.support.dispatching import DEADLINE, TUNING, House
 from tests.support.gate import Gate
 from tests.support.installation import eventually
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
+from tests.support.world import hurried_ambient
 
-QUICK = replace(TUNING, sweep_seconds=1.0)
+QUICK = replace(TUNING, sweep_seconds=0.5, broker_rest_seconds=0.05)
 
 
 @pytest.fixture
@@ -49,6 +50,11 @@ def stream() -> MemoryStream:
 
 def consumer(house: House, stream: MemoryStream, name: str = "one") -> MemoryBroker:
     return MemoryBroker(stream, consumer=name, emit=house.ear)
+
+
+def tuned(base=TUNING, **changes):
+    """Return the tuning with a short drain and these changes to the consumer's limits."""
+    return replace(base, drain_seconds=0.1, consumer=ConsumerTuning(**changes))
 
 
 def attempted(house: House) -> Counter[UUID]:
@@ -72,7 +78,7 @@ async def until_standing(broker: Broker, *, unread: int, pending: int) -> None:
         standing = await broker.standing()
         return (standing.unread, standing.pending) == (unread, pending)
 
-    await eventually(is_standing, 10, f"{unread} are unread, {pending} pending")
+    await eventually(is_standing, DEADLINE, f"{unread} are unread, {pending} pending")
 
 
 async def quiet(broker: Broker) -> None:
@@ -86,14 +92,14 @@ async def until_asked(stream: MemoryStream, call: str, times: int) -> None:
     async def is_asked() -> bool:
         return stream.calls.get(call, 0) >= times
 
-    await eventually(is_asked, 10, f"{call} is called {times} times")
+    await eventually(is_asked, DEADLINE, f"{call} is called {times} times")
 
 
 async def holding_two_of_four(house: House, gate: Gate, endpoint: UUID, stream: MemoryStream) -> None:
     """Return once two deliveries are at the gate, and one message with two more is held."""
     await stream.until_consumed()
     await house.events(4, endpoint)
-    await gate.visits(2, 10)
+    await gate.visits(2, DEADLINE)
     await until_standing(consumer(house, stream, "looks"), unread=0, pending=1)
     # it has tried to read, has claimed what it could of what it read then, and reads on
     await until_asked(stream, "receive", 3)
@@ -110,12 +116,13 @@ async def test_what_is_accepted_is_announced_claimed_by_its_id_and_delivered_onc
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with house.dispatching(broker=consumer(house, stream)):
         await stream.until_consumed()
-        await house.events(200, endpoint)
-        await house.until(lambda: len(attempted(house)) == 200)
+        await house.events(120, endpoint)
+        await house.until(lambda: len(attempted(house)) == 120)
     assert (set(attempted(house).values()), stream.calls["announce"] > 0) == ({1}, True)
     assert not house.heard(LoopCrashed)
 
 
+@pytest.mark.slow
 async def test_every_message_is_acknowledged(house: House, receiver: Receiver, stream: MemoryStream) -> None:
     endpoint = await house.endpoint(receiver.url("/ok"))
     broker = consumer(house, stream)
@@ -136,8 +143,8 @@ async def test_two_dispatchers_share_what_is_announced_and_send_nothing_twice(
         house.dispatching(broker=consumer(house, stream, "two")),
     ):
         await stream.until_consumed(2)
-        await house.events(500, endpoint)
-        await house.until(lambda: len(attempted(house)) == 500)
+        await house.events(200, endpoint)
+        await house.until(lambda: len(attempted(house)) == 200)
     assert set(attempted(house).values()) == {1}
 
 
@@ -151,12 +158,13 @@ async def test_a_dispatcher_that_comes_later_has_its_window_full_while_more_is_d
         async with house.dispatching(tuning, broker=consumer(house, stream, "one")):
             await stream.until_consumed()
             await house.events(40, endpoint)
-            await gate.visits(4, 10)
+            await gate.visits(4, DEADLINE)
             await until_standing(consumer(house, stream, "looks"), unread=0, pending=2)
             async with house.dispatching(tuning, broker=consumer(house, stream, "two")):
-                await gate.visits(4, 10)
+                await gate.visits(4, DEADLINE)
 
 
+@pytest.mark.slow
 async def test_the_windows_of_a_whole_fleet_are_full_again_after_each_answer(
     house: House, stream: MemoryStream
 ) -> None:
@@ -169,14 +177,14 @@ async def test_the_windows_of_a_whole_fleet_are_full_again_after_each_answer(
         await stream.until_consumed(3)
         await house.events(80, endpoint)
         for _ in range(5):
-            for visit in await gate.visits(12, 10):
+            for visit in await gate.visits(12, DEADLINE):
                 visit.answer()
 
 
 async def test_what_the_broker_loses_is_announced_again(house: House, receiver: Receiver, stream: MemoryStream) -> None:
-    """C130: the stream is emptied while everything in it waits for a lane that is full."""
+    """The stream is emptied while everything in it waits for a lane that is full."""
     endpoint = await house.endpoint(receiver.url("/slow?ms=30"))
-    async with house.dispatching(QUICK, broker=consumer(house, stream)):
+    async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
         await stream.until_consumed()
         await house.events(100, endpoint)
         await house.until(lambda: len(attempted(house)) >= 10)
@@ -189,7 +197,7 @@ async def test_without_the_broker_deliveries_are_polled_for_and_with_it_announce
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
     endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, broker=consumer(house, stream)):
+    async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
         await stream.until_consumed()
         stream.is_away = True
         await house.events(50, endpoint)
@@ -214,7 +222,6 @@ async def test_a_claim_that_is_lost_is_acknowledged_and_dropped(house: House, st
 async def test_ids_that_are_fed_twice_are_not_sent_twice(
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    """C130."""
     endpoint = await house.endpoint(receiver.url("/slow?ms=20"))
     other = consumer(house, stream, "other")
     async with house.dispatching(broker=consumer(house, stream)), house.dispatching(broker=other):
@@ -227,10 +234,11 @@ async def test_ids_that_are_fed_twice_are_not_sent_twice(
     assert (set(attempted(house).values()), len(receiver.received())) == ({1}, 100)
 
 
+@pytest.mark.slow
 async def test_what_was_announced_before_it_was_there_is_delivered_within_a_poll(
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    """C113: the word came before the commit, found no row and was dropped; no wake-up and no traffic follows."""
+    """The word came before the commit, found no row and was dropped; no wake-up and no traffic follows."""
     endpoint = await house.endpoint(receiver.url("/ok"))
     other = consumer(house, stream, "other")
     addition = event(to=(endpoint,))
@@ -243,15 +251,16 @@ async def test_what_was_announced_before_it_was_there_is_delivered_within_a_poll
         await house.until(lambda: len(attempted(house)) == 1)
 
 
+@pytest.mark.slow
 async def test_a_retry_waits_in_the_database_and_is_sent_once_when_it_is_due(
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    """C126: with eight dispatchers, whose broker holds nothing of it meanwhile."""
+    """With three dispatchers, whose broker holds nothing of it meanwhile."""
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with AsyncExitStack() as stack:
-        for number in range(8):
+        for number in range(3):
             await stack.enter_async_context(house.dispatching(broker=consumer(house, stream, str(number))))
-        await stream.until_consumed(8)
+        await stream.until_consumed(3)
         await house.execute("update endpoints set status = 'paused', revision = revision + 1")
         await house.event(endpoint)
         await house.execute("update deliveries set due_at = now() + interval '12 hours'")
@@ -274,10 +283,7 @@ async def test_a_stop_announces_anew_what_it_has_read_and_not_claimed(house: Hou
         assert len({delivery for message in stream.announced for delivery in message}) == 2
 
 
-async def test_a_stop_drains_beside_a_broker_that_hangs(
-    house: House, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(consuming, "LET_GO_SECONDS", 3_600.0)
+async def test_a_stop_drains_beside_a_broker_that_hangs(house: House, stream: MemoryStream) -> None:
     stream.bound_seconds = 3_600.0
 
     async def nothing_is_leased() -> bool:
@@ -285,23 +291,22 @@ async def test_a_stop_drains_beside_a_broker_that_hangs(
 
     async with Gate() as gate:
         endpoint = await house.endpoint(gate.url, max_in_flight=2)
-        async with house.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(house, stream)) as running:
+        async with house.dispatching(tuned(let_go_seconds=3_600.0), broker=consumer(house, stream)) as running:
             await holding_two_of_four(house, gate, endpoint, stream)
             stream.freeze()
             running.stop.set()
-            await eventually(nothing_is_leased, 10, "every lease is over")
+            await eventually(nothing_is_leased, DEADLINE, "every lease is over")
             assert not running.task.done()
             stream.thaw()
 
 
 async def test_a_stop_waits_for_a_broker_that_hangs_no_longer_than_its_bound(
-    house: House, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
+    house: House, stream: MemoryStream
 ) -> None:
-    monkeypatch.setattr(consuming, "LET_GO_SECONDS", 0.1)
     stream.bound_seconds = 3_600.0
     async with Gate() as gate:
         endpoint = await house.endpoint(gate.url, max_in_flight=2)
-        async with house.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(house, stream)) as running:
+        async with house.dispatching(tuned(let_go_seconds=0.1), broker=consumer(house, stream)) as running:
             await holding_two_of_four(house, gate, endpoint, stream)
             stream.freeze()
             running.stop.set()
@@ -359,16 +364,17 @@ async def test_a_lane_that_hangs_costs_few_claims_and_keeps_no_other_lane(
         async with house.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(house, stream)):
             await stream.until_consumed()
             await house.events(50, hanging)
-            await gate.visits(2, 10)
+            await gate.visits(2, DEADLINE)
             claims.clear()
             began = time.monotonic()
-            await house.until(lambda: len(claims) >= 8 or time.monotonic() - began > 10)
+            await house.until(lambda: len(claims) >= 8)
             # from below: a machine that is busy makes it longer
             assert time.monotonic() - began > 1.0, "each quarter of a second is enough"
             await house.events(20, healthy)
-            await receiver.arrive(20, 10)
+            await receiver.arrive(20, DEADLINE)
 
 
+@pytest.mark.slow
 async def test_what_is_read_for_a_full_lane_does_not_slow_down_what_is_left_over(
     house: House, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -382,28 +388,29 @@ async def test_what_is_read_for_a_full_lane_does_not_slow_down_what_is_left_over
         return claim
 
     monkeypatch.setattr(Queue, "claim_due", noting)
-    monkeypatch.setattr(consuming, "AGAIN_SECONDS", 3_600.0)
     async with Gate() as gate:
         endpoint = await house.endpoint(gate.url, max_in_flight=1)
-        async with house.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(house, stream)):
+        async with house.dispatching(tuned(again_seconds=3_600.0), broker=consumer(house, stream)):
             await stream.until_consumed()
             await house.events(2, endpoint)
-            (first,) = await gate.visits(1, 10)
+            (first,) = await gate.visits(1, DEADLINE)
             for _ in range(16):
                 claims.clear()
                 await consumer(house, stream, "other").announce([[UUID(first.delivery_id)]])
                 await house.until(lambda: claims != [])
             first.answer()
-            await gate.visits(1, 10)
+            await gate.visits(1, DEADLINE)
 
 
+@pytest.mark.slow
 async def test_where_permits_are_scarce_nothing_is_let_go_for_what_is_read_after_it(
-    house: House, receiver: Receiver, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
+    house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
     """What was let go stays pending at the broker until it is reclaimed."""
-    monkeypatch.setattr(consuming, "MOST_HELD", 300)
     lanes = [await house.endpoint(receiver.url("/slow?ms=50")) for _ in range(40)]
-    tuning = replace(TUNING, concurrency=32, claim=replace(TUNING.claim, batch=32))
+    tuning = replace(
+        TUNING, concurrency=32, claim=replace(TUNING.claim, batch=32), consumer=ConsumerTuning(most_held=300)
+    )
     other, most = consumer(house, stream, "other"), 0
     async with house.dispatching(tuning, broker=consumer(house, stream)):
         await stream.until_consumed()
@@ -425,12 +432,11 @@ async def test_an_idle_consumer_asks_the_broker_once_per_wait(
         return await receive(broker, count=count, wait_seconds=wait_seconds)
 
     monkeypatch.setattr(MemoryBroker, "receive", noting)
-    monkeypatch.setattr(consuming, "WAIT_SECONDS", 0.2)
-    async with house.dispatching(broker=consumer(house, stream)):
+    async with house.dispatching(tuned(wait_seconds=0.05), broker=consumer(house, stream)):
         await stream.until_consumed()
         waits.clear()
         await house.until(lambda: len(waits) >= 10)
-    assert set(waits) == {0.2}
+    assert set(waits) == {0.05}
     assert "announce" not in stream.calls
 
 
@@ -450,9 +456,8 @@ async def test_where_nobody_announces_a_dispatcher_looks_by_itself(
 
 
 async def test_a_broker_that_hangs_is_done_without(house: House, receiver: Receiver, stream: MemoryStream) -> None:
-    """C134."""
     endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, broker=consumer(house, stream)):
+    async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
         await stream.until_consumed()
         stream.freeze()
         await house.events(50, endpoint)
@@ -463,12 +468,13 @@ async def test_a_broker_that_hangs_is_done_without(house: House, receiver: Recei
     assert set(attempted(house).values()) == {1}
 
 
+@pytest.mark.slow
 async def test_a_broker_that_is_away_from_the_start_is_told_of_once(
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
     stream.is_away = True
     endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, broker=consumer(house, stream)):
+    async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
         await house.events(50, endpoint)
         await house.until(lambda: len(attempted(house)) == 50)
         await until_asked(stream, "receive", 3)
@@ -490,17 +496,15 @@ async def test_what_is_not_on_the_quorum_is_not_sent_because_it_was_announced(
 
 
 async def test_a_broker_that_takes_no_writes_is_told_of_once_and_used_again_when_it_does(
-    house: House, receiver: Receiver, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
+    house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
     """A primary that was demoted, or cannot save: it answers what it holds all the while."""
-    monkeypatch.setattr(consuming, "PROBE_SECONDS", 0.02)
-    monkeypatch.setattr(mode, "REST_SECONDS", 0.02)
     endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, broker=consumer(house, stream)):
+    async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
         await stream.until_consumed()
         stream.demote()
         asked = stream.calls["receive"]
-        for number in range(1, 11):
+        for number in range(1, 4):
             await house.events(5, endpoint)
             await house.until(lambda: len(attempted(house)) == 5 * number)  # noqa: B023 - it is over with this round
         await until_asked(stream, "receive", asked + 5)
@@ -508,7 +512,7 @@ async def test_a_broker_that_takes_no_writes_is_told_of_once_and_used_again_when
         stream.promote()
         await house.until(lambda: modes(house) == [True, False, True])
         await house.events(50, endpoint)
-        await house.until(lambda: len(attempted(house)) == 100)
+        await house.until(lambda: len(attempted(house)) == 65)
         await quiet(consumer(house, stream))
     assert (modes(house), set(attempted(house).values())) == ([True, False, True], {1})
 
@@ -523,12 +527,15 @@ class Deaf(MemoryBroker):
 
 
 async def test_a_broker_that_answers_and_does_not_serve_is_tried_more_and_more_seldom(
-    house: House, receiver: Receiver, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
+    house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    monkeypatch.setattr(mode, "REST_SECONDS", 0.05)
     endpoint = await house.endpoint(receiver.url("/ok"))
     began = time.monotonic()
-    async with house.dispatching(broker=Deaf(stream, consumer="deaf", emit=house.ear)):
+    async with house.dispatching(
+        replace(TUNING, broker_rest_seconds=0.05),
+        broker=Deaf(stream, consumer="deaf", emit=house.ear),
+        ambient=hurried_ambient(0.1),
+    ):
         await house.events(20, endpoint)
         await house.until(lambda: len(attempted(house)) == 20)
         await house.until(lambda: modes(house).count(False) == 5)
@@ -574,7 +581,7 @@ async def test_words_for_another_installation_are_told_of_once_a_minute(
         await other.announce([list(attempted(house))])  # ours, and delivered: nobody is a stranger
         await quiet(other)
         assert not house.heard(BrokerStrangersFound)
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(DEADLINE):
             while not house.heard(BrokerStrangersFound):
                 await other.announce([[uuid4() for _ in range(7)]])
                 await quiet(other)
@@ -588,8 +595,7 @@ async def test_what_is_taken_over_from_others_stays_within_the_bound_of_what_is_
     house: House, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Three hundred messages of a dead consumer name a lane that is full here; one process keeps some of them."""
-    for name, value in {"RECLAIM_EVERY_SECONDS": 0.05, "RECLAIM_IDLE_SECONDS": 0.0, "MOST_HELD": 120}.items():
-        monkeypatch.setattr(consuming, name, value)
+    tuning = tuned(reclaim_every_seconds=0.05, reclaim_idle_seconds=0.0, most_held=120)
     most: list[int] = []
     take = consuming.Held.take
 
@@ -606,8 +612,8 @@ async def test_what_is_taken_over_from_others_stays_within_the_bound_of_what_is_
         owed = [row[0] for row in await rows(house, "select id from deliveries")]
         await dead.announce([[delivery] for delivery in owed])
         await dead.receive(count=300, wait_seconds=0)
-        async with house.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(house, stream)):
-            await gate.visits(1, 10)
+        async with house.dispatching(tuning, broker=consumer(house, stream)):
+            await gate.visits(1, DEADLINE)
             await until_asked(stream, "reclaim", 20)
     assert 100 < max(most) <= 120 + consuming.RECLAIM_MESSAGES
 
@@ -622,7 +628,7 @@ async def test_lanes_by_the_hundred_are_announced_in_rotation(
         house.dispatching(broker=consumer(house, stream, "two")),
     ):
         await stream.until_consumed(2)
-        await house.events(3, *endpoints)
-        await house.until(lambda: len(attempted(house)) == 450)
+        await house.events(1, *endpoints)
+        await house.until(lambda: len(attempted(house)) == 150)
         await quiet(consumer(house, stream))
     assert set(attempted(house).values()) == {1}

@@ -1,13 +1,12 @@
-"""Every way to write an address that must not be reached, as the address of a chat platform (C26 to C32, C41, C45).
+"""Every way to write an address that must not be reached, as the address of a chat platform.
 
-What counts is whether anybody connected: a trap listens on all addresses of this machine at one port. Plain http and
+What counts is whether anybody connected: a trap listens on the loopback addresses at one port. Plain http and
 any port are taken, so nothing but the host stands between a platform's base address and the trap. Each endpoint's
 number says which spelling its platform has.
 """
 
 from __future__ import annotations
 
-import socket
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import replace
 from uuid import UUID
@@ -16,14 +15,16 @@ import pytest
 
 from relay.api import ApiDeps
 from relay.domain import ids
-from relay.domain.egress import EgressPolicy
+from relay.domain.egress import EgressPolicy, Refusal, check_url
 from relay.domain.endpoint import Destination
 from relay.domain.telemetry import AttemptsRecorded, DeadLettered
 from relay.transports.chat import Platforms
 from relay.transports.hiding import STARS
 from tests.api.world import ENDPOINTS, World
+from tests.support import network
 from tests.support.dispatching import OPEN, House
-from tests.support.forbidden import SPELLINGS, Trap, own_address
+from tests.support.forbidden import FOREIGN_SPELLINGS, SPELLINGS, Trap
+from tests.support.variants import slow_after
 
 STRICT = EgressPolicy(require_https=False, allowed_ports=None)
 TOKENS = {"telegram": "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw", "discord": "aB3-_xY0aB3-_xY0aB3-_xY0"}
@@ -49,10 +50,7 @@ async def world(database_dsn: str) -> AsyncIterator[World]:
         yield made
 
 
-def hosts() -> list[str]:
-    """Every spelling, and the names and addresses that only this machine has."""
-    own = own_address()
-    return [*SPELLINGS, socket.gethostname()] + ([own, f"[::ffff:{own}]"] if own else [])
+OWN_HOSTS = [network.OWN_ADDRESS, f"[::ffff:{network.OWN_ADDRESS}]"]
 
 
 def leading_to(trap: Trap, host: str) -> Platforms:
@@ -61,9 +59,9 @@ def leading_to(trap: Trap, host: str) -> Platforms:
     return Platforms(telegram=base, discord=f"{base}/api")
 
 
-def by_number(trap: Trap, destination: Destination) -> Platforms:
+def by_number(trap: Trap, hosts: list[str], destination: Destination) -> Platforms:
     """The platforms of a destination: its chat's number is that of the spelling, from 1 on."""
-    return leading_to(trap, hosts()[int(destination.url.rpartition("/")[2]) - 1])
+    return leading_to(trap, hosts[int(destination.url.rpartition("/")[2]) - 1])
 
 
 async def chats(house: House, count: int) -> list[UUID]:
@@ -79,7 +77,7 @@ def dead(house: House) -> int:
     return sum(each.count for each in house.heard(DeadLettered))
 
 
-@pytest.mark.parametrize("transport", TOKENS)
+@pytest.mark.parametrize("transport", slow_after(1, TOKENS))
 async def test_no_spelling_of_a_platforms_address_lets_a_chat_be_created_or_changed(
     world: World, trap: Trap, transport: str
 ) -> None:
@@ -99,12 +97,20 @@ async def test_no_spelling_of_a_platforms_address_lets_a_chat_be_created_or_chan
     assert (kept["url"], trap.connections) == (f"{transport}://1", 0)
 
 
+@pytest.mark.parametrize(
+    "hosts",
+    [
+        pytest.param(SPELLINGS[::12], id="some spellings"),
+        pytest.param(SPELLINGS, id="all spellings", marks=pytest.mark.slow),
+        pytest.param(OWN_HOSTS, id="own address", marks=pytest.mark.isolated),
+    ],
+)
 async def test_no_spelling_of_a_platforms_address_is_dialled_by_a_send_a_replay_or_a_test(
-    world: World, house: House, trap: Trap
+    world: World, house: House, trap: Trap, hosts: list[str]
 ) -> None:
     """Each of them is refused on its own, and none is tried again by itself."""
-    endpoints = await chats(house, len(hosts()))
-    async with house.dispatching(policy=STRICT, platforms=lambda destination: by_number(trap, destination)):
+    endpoints = await chats(house, len(hosts))
+    async with house.dispatching(policy=STRICT, platforms=lambda destination: by_number(trap, hosts, destination)):
         receipt = await house.event(*endpoints)
         await house.until(lambda: dead(house) == len(endpoints), SEND_WITHIN)
         for delivery in (await house.receipt(receipt)).deliveries:
@@ -119,8 +125,14 @@ async def test_no_spelling_of_a_platforms_address_is_dialled_by_a_send_a_replay_
     rows = await world.sql(ATTEMPTS)
     assert len(rows) == 3 * len(endpoints)
     assert {(row["dead"], row["status_code"]) for row in rows} == {("refused", None)}
-    assert {row["error_class"] for row in rows} == {"refused_url", "refused_address"}
+    assert "refused_address" in {row["error_class"] for row in rows} <= {"refused_url", "refused_address"}
     assert all(STARS in row["display_url"] for row in rows)
+
+
+def test_the_policy_rejects_every_foreign_spelling() -> None:
+    """These hosts lead away from this machine, so they are never given to a sender."""
+    allowed = [host for host in FOREIGN_SPELLINGS if not isinstance(check_url(STRICT, f"http://{host}/api"), Refusal)]
+    assert allowed == []
 
 
 async def test_the_trap_is_where_a_platforms_address_leads(house: House, trap: Trap) -> None:

@@ -8,6 +8,8 @@ from contextlib import AsyncExitStack
 from dataclasses import replace
 from uuid import UUID
 
+import pytest
+
 from relay.dispatcher import ClaimTuning
 from relay.domain.breaker import BreakerPolicy
 from relay.domain.endpoint import EndpointState
@@ -16,13 +18,16 @@ from relay.store.queue import Gates
 from tests.support.dispatching import RETRY, TENANT, TUNING, House
 from tests.support.installation import NotInTime, eventually
 from tests.support.receiver import Receiver
+from tests.support.variants import slow_after
 from tests.support.verified import assert_right
+from tests.support.world import hurried_ambient
+
+pytestmark = pytest.mark.usefixtures("housekeeping")
 
 GATES = Gates(breaker=BreakerPolicy(threshold=3, cooldown_seconds=0.05, max_cooldown_seconds=0.1))
 STUBBORN = replace(RETRY, max_attempts=1_000)
 BUSY = replace(TUNING, concurrency=16, claim=ClaimTuning(batch=100, lease_seconds=4.0, poll_seconds=0.5))
-MOVES = 150
-DEADLINE = 30.0
+DEADLINE = 60.0
 
 PATHS = (
     "/ok/a",
@@ -63,14 +68,19 @@ def moves(house: House, endpoints: Sequence[UUID], draw: random.Random) -> list[
     ]
 
 
-async def test_whatever_moves_lanes_at_once_everything_owed_comes_to_its_end(house: House, receiver: Receiver) -> None:
+@pytest.mark.parametrize(("events", "steps"), slow_after(1, [(10, 30), (50, 150)]))
+async def test_whatever_moves_lanes_at_once_everything_owed_comes_to_its_end(
+    house: House, receiver: Receiver, events: int, steps: int
+) -> None:
     draw = random.Random(12)
     endpoints = [await house.endpoint(receiver.url(path), max_in_flight=64, timeout_seconds=2.0) for path in PATHS]
     async with AsyncExitStack() as stack:
         for _ in range(2):
-            await stack.enter_async_context(house.dispatching(BUSY, retry=STUBBORN, gates=GATES))
-        await house.events(50, *endpoints)
-        for _ in range(MOVES):
+            await stack.enter_async_context(
+                house.dispatching(BUSY, retry=STUBBORN, gates=GATES, ambient=hurried_ambient(1.0))
+            )
+        await house.events(events, *endpoints)
+        for _ in range(steps):
             await draw.choice(moves(house, endpoints, draw))()
             await more_happens(house, len(house.ear.heard))
         # the last one never answers well

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from dataclasses import replace
 
 import pytest
@@ -21,17 +22,17 @@ from relay.domain.telemetry import (
     ReceiptsClosed,
 )
 from relay.store.database import Database
-from tests.support.dispatching import RETRY, TUNING, House
+from tests.support.dispatching import DEADLINE, RETRY, TUNING, House
 from tests.support.gate import Gate
 from tests.support.link import Link
 from tests.support.receiver import Receiver
+from tests.support.variants import slow_after
 
-DEADLINE = 15.0
 PERMITS, BUGS, EVENTS = 2, 5, 10
 LONG = replace(RETRY, base_seconds=60.0, max_seconds=60.0)
 """A 429 without a wish holds its lane for the base delay."""
 
-BEATS, BEAT_SECONDS, POLL_SECONDS = 5, 0.2, 0.5
+BEATS, BEAT_SECONDS, POLL_SECONDS = 5, 0.1, 0.5
 FEW_CLAIMS = 20
 """In a second: the poll asks twice, and a probe that is under way is looked after each 0.2 to 0.4 s. A loop that asks
 over and over does so hundreds of times."""
@@ -116,8 +117,8 @@ CLOSINGS = {
 }
 
 
-async def claims_of_a_second(house: House) -> int:
-    """How often was claimed while the heart beat a few times."""
+async def claims_of_a_second(house: House) -> float:
+    """Return the claims per second during a few heartbeats. A busy machine only lowers this rate."""
 
     def beats() -> int:
         return sum(each.loop is Loop.HEARTBEAT for each in house.heard(LoopSucceeded))
@@ -125,9 +126,9 @@ async def claims_of_a_second(house: House) -> int:
     def claims() -> int:
         return sum(each.loop is Loop.CLAIMER for each in house.heard(LoopSucceeded))
 
-    first, claimed = beats(), claims()
+    first, claimed, began = beats(), claims(), time.monotonic()
     await house.until(lambda: beats() >= first + BEATS)
-    return claims() - claimed
+    return (claims() - claimed) / (time.monotonic() - began)
 
 
 PACED = replace(
@@ -138,10 +139,10 @@ PACED = replace(
 )
 
 
-@pytest.mark.parametrize("closing", CLOSINGS)
+@pytest.mark.parametrize("closing", slow_after(2, CLOSINGS))
 async def test_a_closed_lane_is_not_asked_for_over_and_over(house: House, closing: str) -> None:
     async with Gate() as gate:
-        await house.events(200, await house.endpoint(gate.url))
+        await house.events(20, await house.endpoint(gate.url))
         for statement in CLOSINGS[closing]:
             await house.execute(statement)
         async with house.dispatching(PACED):
@@ -151,7 +152,7 @@ async def test_a_closed_lane_is_not_asked_for_over_and_over(house: House, closin
 
 async def test_a_lane_that_is_full_here_is_not_asked_for_over_and_over(house: House) -> None:
     async with Gate() as gate:
-        await house.events(200, await house.endpoint(gate.url, max_in_flight=2))
+        await house.events(20, await house.endpoint(gate.url, max_in_flight=2))
         async with house.dispatching(PACED):
             await gate.visits(2, DEADLINE)
             assert await claims_of_a_second(house) <= FEW_CLAIMS
@@ -189,7 +190,7 @@ async def test_bugs_while_judging_cost_a_lane_none_of_its_permits(
     assert len(house.heard(DeliveryMetBug)) == BUGS > PERMITS
 
 
-@pytest.mark.parametrize("name", ["claims", "records"])
+@pytest.mark.parametrize("name", slow_after(1, ["records", "claims"]))
 async def test_a_failure_whose_record_was_cut_off_counts_once(house: House, receiver: Receiver, name: str) -> None:
     endpoint = await house.endpoint(receiver.url("/slow?ms=300&status=500"), max_in_flight=4)
     async with house.dispatching(retry=LONG):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import socket
 from dataclasses import replace
 from ipaddress import ip_network
 from uuid import UUID
@@ -12,9 +11,9 @@ import pytest
 from relay.domain.delivery import DeadReason, DeliveryStatus
 from relay.domain.egress import EgressPolicy
 from relay.domain.telemetry import AttemptsRecorded, DeadLettered, ReceiptsClosed
-from relay.sender import ResolverLimits, SendLimits, transfer
-from tests.support.dispatching import TUNING, House
-from tests.support.forbidden import EMBEDDED, REFUSED_IPV4, REFUSED_IPV6, samples
+from relay.sender import SendLimits
+from tests.support.dispatching import DEADLINE, PATIENT, RETRY, TUNING, House
+from tests.support.forbidden import EMBEDDED, REFUSED_IPV4, REFUSED_IPV6, refuse_sockets, samples
 from tests.support.receiver import Receiver
 from tests.support.scripted_dns import Answer, Records, ScriptedDns, Silent
 from tests.support.scripted_server import ScriptedServer, answering
@@ -22,14 +21,15 @@ from tests.support.scripted_server import ScriptedServer, answering
 STRICT = EgressPolicy(require_https=False, allowed_ports=None)
 ROOMY = replace(TUNING, concurrency=256, drain_seconds=0.2)
 UNLIMITED = {"rate_per_second": 100_000.0, "burst": 100_000}
-DEFAULT_RESOLVER = ResolverLimits()
 FAILED = b"HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n"
 PUBLIC = "93.184.215.14"
 
 
-def asking(dns: ScriptedDns, resolver: ResolverLimits = DEFAULT_RESOLVER) -> SendLimits:
+def asking(dns: ScriptedDns, **resolver: float) -> SendLimits:
     """Limits of a sender that knows this name server alone."""
-    return SendLimits(connect_seconds=20.0, resolver=replace(resolver, servers=(dns.address,)))
+    return replace(
+        PATIENT, resolver=replace(PATIENT.resolver, servers=(dns.address,), second_family_seconds=DEADLINE, **resolver)
+    )
 
 
 def attempts_of(house: House, consumer: str) -> int:
@@ -46,24 +46,14 @@ async def lane(house: House, endpoint: UUID) -> tuple[str, int]:
     return row["breaker"], row["failures"]
 
 
-@pytest.fixture
-def opened(monkeypatch: pytest.MonkeyPatch) -> list[socket.socket]:
-    """Every socket that is opened to send."""
-    sockets: list[socket.socket] = []
-    real = transfer._Opened
-
-    def opening(family: int, kind: int, protocol: int) -> socket.socket:
-        sockets.append(real(family, kind, protocol))
-        return sockets[-1]
-
-    monkeypatch.setattr(transfer, "_Opened", opening)
-    return sockets
-
-
 async def test_no_address_of_a_forbidden_range_is_dialled_under_any_name(
-    house: House, opened: list[socket.socket]
+    house: House, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """C27, C30 to C32, C41: the first, middle and last address of each range, alone and beside a public one."""
+    """The first, middle and last address of each range, alone and beside a public one.
+
+    These addresses belong to other hosts, so the sender gets a socket factory that opens nothing.
+    """
+    opened = refuse_sockets(monkeypatch)
     alone = [ip for network in (*REFUSED_IPV4, *REFUSED_IPV6) for ip in samples(network)] + EMBEDDED
     answers = [[ip] for ip in alone] + [[PUBLIC, ip] for ip in EMBEDDED] + [["10.0.0.1", PUBLIC]]
 
@@ -97,7 +87,7 @@ async def test_a_name_that_answers_differently_the_second_time_is_judged_the_sec
         ScriptedDns(zone) as dns,
     ):
         endpoint = await house.endpoint(allowed.url(host="rebinding.test"))
-        async with house.dispatching(policy=policy, limits=asking(dns, ResolverLimits(shortest_ttl=0.0))):
+        async with house.dispatching(policy=policy, limits=asking(dns, shortest_ttl=0.0)):
             receipt = await house.event(endpoint)
             await house.until(lambda: bool(house.heard(DeadLettered)))
         assert (len(allowed.requests), forbidden.connections) == (1, 0)
@@ -105,8 +95,9 @@ async def test_a_name_that_answers_differently_the_second_time_is_judged_the_sec
     assert (delivery.dead_reason, delivery.attempts) == (DeadReason.REFUSED, 2)
 
 
+@pytest.mark.slow
 async def test_ten_dead_names_hold_up_no_living_one(house: House, receiver: Receiver) -> None:
-    """C20: everything for the living arrives while nothing has become of the dead yet."""
+    """Everything for the living arrives while nothing has become of the dead yet."""
 
     def zone(name: str, _asked: int) -> Answer:
         return Silent() if name.startswith("dead") else Records(["127.0.0.1"], ttl=1)
@@ -117,13 +108,14 @@ async def test_ten_dead_names_hold_up_no_living_one(house: House, receiver: Rece
             await house.endpoint(f"http://living{n}.test:{receiver.port}/ok", name=f"living{n}", **UNLIMITED)
             for n in range(10)
         ]
-        async with house.dispatching(ROOMY, limits=asking(dns, ResolverLimits(answer_seconds=15.0))):
+        async with house.dispatching(ROOMY, limits=asking(dns)):
             await house.events(10, *dead)
-            await house.events(50, *living)
-            await receiver.arrive(500, 14.0)
+            await house.events(5, *living)
+            await receiver.arrive(50, DEADLINE)
             assert not any(attempts_of(house, f"dead{n}") for n in range(10))
 
 
+@pytest.mark.slow
 async def test_a_2xx_whose_body_trickles_is_delivered_and_frees_its_slot_in_time(
     house: House, receiver: Receiver
 ) -> None:
@@ -167,9 +159,12 @@ async def test_each_way_to_fail_has_its_own_outcome(house: House, receiver: Rece
     """Every mode of the receiver that can be met by one request; `/ack-later` has tests of its own."""
     names = {path: f"fate-{number}" for number, path in enumerate(FATES)}
     endpoints = {
-        path: await house.endpoint(receiver.url(path), name=name, timeout_seconds=2.0) for path, name in names.items()
+        path: await house.endpoint(
+            receiver.url(path), name=name, timeout_seconds=2.0 if FATES[path][2] == "total_timeout" else None
+        )
+        for path, name in names.items()
     }
-    async with house.dispatching(replace(ROOMY, drain_seconds=3.0)):
+    async with house.dispatching(ROOMY, retry=replace(RETRY, base_seconds=600.0, max_seconds=600.0)):
         receipt = await house.event(*endpoints.values())
         await house.until(lambda: all(attempts_of(house, name) for name in names.values()))
     deliveries = {each.endpoint_id: each for each in (await house.receipt(receipt)).deliveries}
@@ -196,7 +191,7 @@ ODD_CHARSETS = [b"utf-8,charset=utf-8", b"\x81UTF-8", b"utf-16", b"no-such", b"i
 
 
 async def test_no_body_and_no_charset_keeps_a_delivery_from_being_recorded(house: House) -> None:
-    """C15: a 200 stays one, and what is stored of its body is text that the database takes."""
+    """A 200 stays one, and what is stored of its body is text that the database takes."""
     head = b"HTTP/1.1 200 OK\r\nContent-Type: text/html; charset=%s\r\nContent-Length: %d\r\n\r\n%s"
     answers = [head % (charset, len(body), body) for body in ODD_BODIES for charset in ODD_CHARSETS]
     with ScriptedServer(answering(*answers)) as server:

@@ -8,32 +8,22 @@ from dataclasses import replace
 
 import pytest
 
-from relay.dispatcher import condenser, maintainer, pruner, reaper, reconciler, recorder, reporter
 from relay.domain.telemetry import Loop, LoopCrashed, LoopHeldUp, LoopSucceeded, ReceiptsClosed
-from relay.store import database as database_module
-from relay.store import health, wakeups
 from relay.store.database import Database
 from tests.support.dispatching import TUNING, House
+from tests.support.installation import eventually
 from tests.support.link import Link
 from tests.support.receiver import Receiver
+from tests.support.variants import slow_after
+from tests.support.world import hurried_ambient
 
 WITHIN_SECONDS = 1.0
 EVENTS = 5
-DEADLINE = 30.0
+DEADLINE = 90.0
+"""Longer than a lease: on a busy machine a healthy claim may time out too, and then its lease has to run out."""
 
-QUICK = replace(TUNING, heartbeat_seconds=0.2)
-PERIODS = (
-    (condenser, "EVERY_SECONDS"),
-    (condenser, "DAYS_EVERY_SECONDS"),
-    (maintainer, "EVERY_SECONDS"),
-    (pruner, "EVERY_SECONDS"),
-    (reaper, "EVERY_SECONDS"),
-    (reconciler, "EVERY_SECONDS"),
-    (recorder, "QUIET_SECONDS"),
-    (reporter, "EVERY_SECONDS"),
-    (wakeups, "QUIET_SECONDS"),
-)
-BOUNDS = ((health, "MEASURING_SECONDS"), (wakeups, "ANSWER_SECONDS"), (wakeups, "CONNECT_TIMEOUT"))
+PERIOD = 0.2
+QUICK = replace(TUNING, heartbeat_seconds=PERIOD, quiet_seconds=PERIOD, condense_seconds=PERIOD)
 
 STATEMENTS = {
     Loop.CLAIMER: b"with recursive announced",
@@ -49,14 +39,18 @@ STATEMENTS = {
 """A piece of the text of what each loop asks."""
 
 
-@pytest.fixture
-def quick(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Loops that go round several times a second, and wait for an answer for a second."""
-    for module, period in PERIODS:
-        monkeypatch.setattr(module, period, 0.2)
-    for module, bound in BOUNDS:
-        monkeypatch.setattr(module, bound, WITHIN_SECONDS)
-    monkeypatch.setitem(database_module._SESSION, "idle_in_transaction_session_timeout", "1s")
+async def until_recovered(house, holds):
+    """Wait for a condition, and meanwhile end abandoned transactions as the server would after ten seconds."""
+
+    async def is_recovered():
+        await house.execute(
+            "select pg_terminate_backend(pid) from pg_stat_activity where datname = current_database()"
+            " and state like 'idle in transaction%' and state_change < now() - $1::float8 * interval '1 second'",
+            WITHIN_SECONDS,
+        )
+        return holds()
+
+    await eventually(is_recovered, DEADLINE, "the loops go on")
 
 
 @pytest.fixture
@@ -78,36 +72,34 @@ def closed(house: House) -> int:
     return sum(each.count for each in house.heard(ReceiptsClosed))
 
 
-@pytest.mark.usefixtures("quick")
-@pytest.mark.parametrize("loop", STATEMENTS)
+@pytest.mark.parametrize("loop", slow_after(2, STATEMENTS))
 async def test_a_link_that_dies_in_the_middle_of_a_statement_holds_up_its_loop_alone_and_loses_nothing(
     link: Link, database: Database, receiver: Receiver, loop: Loop
 ) -> None:
     """The server has carried the statement out, and its answer never comes."""
     house = House(link.dsn, database)
     endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, within=WITHIN_SECONDS):
+    async with house.dispatching(QUICK, within=WITHIN_SECONDS, ambient=hurried_ambient(PERIOD)):
         await house.until(lambda: rounds(house, loop) > 0)
         link.strand_next(STATEMENTS[loop])
         await house.events(EVENTS, endpoint)
-        await house.until(lambda: is_held_up(house, loop), DEADLINE)
+        await house.until(lambda: link.strandings == 1 and is_held_up(house, loop), DEADLINE)
         before = rounds(house, loop)
         if loop is Loop.CLAIMER:  # nobody knows of this lease: it has to run out
             await house.execute("update deliveries set lease_until = now() - interval '1 second' where attempts = 1")
-        await house.until(lambda: closed(house) == EVENTS and rounds(house, loop) > before, DEADLINE)
+        await until_recovered(house, lambda: closed(house) == EVENTS and rounds(house, loop) > before)
     assert link.strandings == 1
     assert len(receiver.received()) == EVENTS
     assert house.heard(LoopCrashed) == []
 
 
-@pytest.mark.usefixtures("quick")
 async def test_every_loop_goes_on_by_itself_when_all_links_have_died_and_new_ones_are_there_again(
     link: Link, database: Database, receiver: Receiver
 ) -> None:
     house = House(link.dsn, database)
     loops = {*STATEMENTS, Loop.WAKEUPS}
     endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, within=WITHIN_SECONDS):
+    async with house.dispatching(QUICK, within=WITHIN_SECONDS, ambient=hurried_ambient(PERIOD)):
         await house.until(lambda: all(rounds(house, loop) for loop in loops))
         await house.events(EVENTS, endpoint)
         link.strand(new_ones_too=True)
@@ -118,6 +110,6 @@ async def test_every_loop_goes_on_by_itself_when_all_links_have_died_and_new_one
         )
         before = {loop: rounds(house, loop) for loop in loops}
         await house.events(EVENTS, endpoint)
-        await house.until(lambda: all(rounds(house, loop) > before[loop] for loop in loops), DEADLINE)
-        await house.until(lambda: closed(house) == 2 * EVENTS, DEADLINE)
+        await until_recovered(house, lambda: all(rounds(house, loop) > before[loop] for loop in loops))
+        await until_recovered(house, lambda: closed(house) == 2 * EVENTS)
     assert house.heard(LoopCrashed) == []

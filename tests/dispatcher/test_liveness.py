@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections import Counter
+from dataclasses import replace
 
 import pytest
 
 from relay.dispatcher import maintainer, reaper, recorder, reporter
-from relay.domain import housekeeping
 from relay.domain.telemetry import Loop, LoopSucceeded
 from relay.store import wakeups
 from tests.support.dispatching import TUNING, House
+from tests.support.world import hurried_ambient
 
 LOOPS = {
     Loop.CLAIMER, Loop.WAKEUPS, Loop.RECORDER, Loop.REAPER, Loop.HEARTBEAT, Loop.MAINTAINER, Loop.REPORTER,
@@ -29,13 +30,10 @@ def test_no_loop_is_silent_for_more_than_a_minute(module: object, period: str) -
     assert getattr(module, period) <= 60
 
 
-async def test_every_loop_of_a_dispatcher_without_work_renews_its_success(
-    house: House, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    for module, period in PERIODS:
-        monkeypatch.setattr(module, period, 0.1)
-    monkeypatch.setattr(housekeeping, "REST_FOR_EACH", 0.0)  # however slow the machine makes a look
-    async with house.dispatching(TUNING):
+@pytest.mark.usefixtures("housekeeping")
+async def test_every_loop_of_a_dispatcher_without_work_renews_its_success(house: House) -> None:
+    tuning = replace(TUNING, heartbeat_seconds=0.1, quiet_seconds=0.1)
+    async with house.dispatching(tuning, ambient=hurried_ambient(0.1)):
         await house.until(lambda: set(LOOPS) <= {loop for loop, count in renewed(house).items() if count >= 3})
 
 

@@ -8,12 +8,15 @@ from typing import Any
 
 import pytest
 
-from relay.dispatcher import claimer
 from relay.domain.telemetry import AttemptsRecorded
 from relay.store.queue import Claim, Queue
-from tests.support.dispatching import House
+from tests.support.dispatching import TUNING, House
 from tests.support.receiver import Receiver
 from tests.support.world import real_ambient
+
+
+def tuned(**changes):
+    return replace(TUNING, claim=replace(TUNING.claim, poll_seconds=0.05, **changes))
 
 
 @pytest.fixture
@@ -31,28 +34,25 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
 
 
 async def test_after_a_slow_claim_come_narrow_ones_and_then_a_wide_one_again(
-    house: House, receiver: Receiver, asked: list[bool], monkeypatch: pytest.MonkeyPatch
+    house: House, receiver: Receiver, asked: list[bool]
 ) -> None:
     """Every claim counts as slow here."""
-    monkeypatch.setattr(claimer, "SLOW_SECONDS", 0.0)
-    monkeypatch.setattr(claimer, "SLOW_SECONDS_PER_ROW", 0.0)
-    monkeypatch.setattr(claimer, "NARROW_SECONDS", 0.6)
-    monkeypatch.setattr(claimer, "NARROW_FOR_EACH", 0.0)
     endpoint = await house.endpoint(receiver.url("/ok"))
     await house.events(20, endpoint)
-    async with house.dispatching():
+    passed = 0.0
+    ambient = replace(real_ambient(), monotonic=lambda: time.monotonic() + passed)
+    async with house.dispatching(tuned(slow_seconds=-1.0, narrow_seconds=30.0), ambient=ambient, timeout_seconds=20.0):
+        await house.until(lambda: True in asked)
+        passed += 30.0
         await house.until(lambda: True in asked and False in asked[asked.index(True) :])
         await house.events(20, endpoint)
         await house.until(lambda: sum(len(each.attempts) for each in house.heard(AttemptsRecorded)) == 40)
     assert asked[:2] == [False, True]
 
 
-async def test_claims_that_are_quick_are_wide(
-    house: House, receiver: Receiver, asked: list[bool], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(claimer, "SLOW_SECONDS", 60.0)
+async def test_claims_that_are_quick_are_wide(house: House, receiver: Receiver, asked: list[bool]) -> None:
     await house.event(await house.endpoint(receiver.url("/ok")))
-    async with house.dispatching():
+    async with house.dispatching(tuned(slow_seconds=60.0)):
         await house.until(lambda: bool(house.heard(AttemptsRecorded)))
     assert True not in asked
 
@@ -62,8 +62,6 @@ async def test_one_claim_that_was_held_up_makes_claims_narrow_for_moments_and_tw
     house: House, monkeypatch: pytest.MonkeyPatch, slow: int, expected: list[bool]
 ) -> None:
     """So many wide claims take an hour by the claimer's clock, and each narrow one a minute."""
-    monkeypatch.setattr(claimer, "SLOW_SECONDS", 600.0)
-    monkeypatch.setattr(claimer, "NARROW_SECONDS", 59.0)
     passed, narrow = 0.0, list[bool]()
     claim_due = Queue.claim_due
 
@@ -77,6 +75,9 @@ async def test_one_claim_that_was_held_up_makes_claims_narrow_for_moments_and_tw
         return await claim_due(queue, **wanted)
 
     monkeypatch.setattr(Queue, "claim_due", taking_long)
-    async with house.dispatching(ambient=replace(real_ambient(), monotonic=lambda: time.monotonic() + passed)):
+    async with house.dispatching(
+        tuned(slow_seconds=600.0, narrow_seconds=59.0),
+        ambient=replace(real_ambient(), monotonic=lambda: time.monotonic() + passed),
+    ):
         await house.until(lambda: len(narrow) >= 6)
     assert narrow[:6] == [*expected, expected[-1], expected[-1]]

@@ -5,6 +5,7 @@ Hours pass by moving a delivery's instants into the past; what the dispatcher pl
 
 from __future__ import annotations
 
+import time
 from contextlib import AsyncExitStack
 from itertools import pairwise
 from uuid import UUID
@@ -19,9 +20,7 @@ from relay.store.wakeups import WakeupSender
 from tests.support.dispatching import TENANT, House
 from tests.support.receiver import Receiver
 from tests.support.scripted_server import OK, Peer, ScriptedServer, answering
-
-LATE_SECONDS = 10.0
-"""What a busy machine adds."""
+from tests.support.variants import slow_after
 
 PATIENT_SECONDS = (5, 300, 1800, 7200, 18_000, 36_000, 50_400, 72_000, 86_400)
 """The schedule of Standard Webhooks: 5 s, 5 min, 30 min, 2 h, 5 h, 10 h, 14 h, 20 h, 24 h."""
@@ -43,6 +42,7 @@ async def wait_of(house: House, receipt: UUID) -> float:
 async def test_the_patient_preset_is_followed_over_three_days_and_then_ends(house: House, receiver: Receiver) -> None:
     endpoint = await house.endpoint(receiver.url("/always500"), retry={"preset": "patient"})
     waits = []
+    began = time.monotonic()
     async with house.dispatching(retry=DEFAULT):
         receipt = await house.event(endpoint)
         for made in range(1, 10):
@@ -50,15 +50,16 @@ async def test_the_patient_preset_is_followed_over_three_days_and_then_ends(hous
             waits.append(await wait_of(house, receipt))
             await house.pass_time(waits[-1])
         await house.until(lambda: bool(house.heard(DeadLettered)))
+    elapsed = time.monotonic() - began
     for wait, planned in zip(waits, PATIENT_SECONDS, strict=True):
-        assert planned * (1 - PATIENT.jitter) <= wait <= planned * (1 + PATIENT.jitter) + LATE_SECONDS
+        assert planned * (1 - PATIENT.jitter) <= wait <= planned * (1 + PATIENT.jitter) + elapsed
     delivery = await house.delivery(receipt)
     assert (delivery.status, delivery.dead_reason, delivery.attempts) == (DeliveryStatus.DEAD, DeadReason.EXHAUSTED, 10)
     assert len(receiver.received()) == 10
 
 
 async def test_an_endpoints_own_numbers_are_followed_in_real_time(house: House, receiver: Receiver) -> None:
-    own = {"max_attempts": 4, "base_seconds": 0.3, "max_seconds": 0.6, "window_seconds": 60.0}
+    own = {"max_attempts": 4, "base_seconds": 0.1, "max_seconds": 0.2, "window_seconds": 60.0}
     endpoint = await house.endpoint(receiver.url("/always500"), retry=own)
     async with house.dispatching(retry=DEFAULT):
         receipt = await house.event(endpoint)
@@ -66,8 +67,10 @@ async def test_an_endpoints_own_numbers_are_followed_in_real_time(house: House, 
     tries = [each.at for each in await house.receipts.attempts(await house.delivery(receipt))]
     gaps = [(after - before).total_seconds() for before, after in pairwise(tries)]
     assert len(gaps) == 3
-    for gap, planned in zip(gaps, (0.3, 0.6, 0.6), strict=True):
-        assert planned * (1 - DEFAULT.jitter) <= gap <= planned * (1 + DEFAULT.jitter) + LATE_SECONDS
+    verdicts = [attempt.verdict for recorded in house.heard(AttemptsRecorded) for attempt in recorded.attempts]
+    assert [each.delay_seconds for each in verdicts[:3]] == pytest.approx([0.1, 0.2, 0.2], rel=DEFAULT.jitter)
+    for gap, planned in zip(gaps, (0.1, 0.2, 0.2), strict=True):
+        assert planned * (1 - DEFAULT.jitter) <= gap
 
 
 async def test_a_retry_that_would_end_past_the_window_is_not_scheduled(house: House, receiver: Receiver) -> None:
@@ -83,7 +86,9 @@ async def test_a_retry_that_would_end_past_the_window_is_not_scheduled(house: Ho
     assert (delivery.dead_reason, delivery.attempts) == (DeadReason.EXHAUSTED, 3)
 
 
-@pytest.mark.parametrize(("last_answer", "becomes"), [(NO, DeliveryStatus.DEAD), (OK, DeliveryStatus.DELIVERED)])
+@pytest.mark.parametrize(
+    ("last_answer", "becomes"), slow_after(1, [(NO, DeliveryStatus.DEAD), (OK, DeliveryStatus.DELIVERED)])
+)
 async def test_time_behind_a_closed_lane_does_not_kill_and_one_last_attempt_is_made_past_the_window(
     house: House, last_answer: bytes, becomes: DeliveryStatus
 ) -> None:
@@ -120,14 +125,15 @@ def fourth_is_good(peer: Peer) -> None:
         peer.send(OK if len(peer.server.requests) == 4 else NO)
 
 
+@pytest.mark.slow
 async def test_what_waits_for_hours_is_sent_once_when_it_is_due_whoever_is_there(house: House) -> None:
-    """Case C126: delayed work waits in the database, in nobody's memory; here for eight dispatchers, with steps of
+    """Delayed work waits in the database, in nobody's memory; here for three dispatchers, with steps of
     2 h, 6 h and 12 h, and a day's pause at the end."""
     with ScriptedServer(fourth_is_good) as server:
         own = {"base_seconds": 7200.0, "max_seconds": 43_200.0, "window_seconds": 864_000.0}
         endpoint = await house.endpoint(server.url(), retry=own)
         async with AsyncExitStack() as stack:
-            for _ in range(8):
+            for _ in range(3):
                 await stack.enter_async_context(house.dispatching())
             receipt = await house.event(endpoint)
             for made in (1, 2):

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from relay.domain.telemetry import Loop, LoopSucceeded
 from tests.support.dispatching import House
+
+pytestmark = pytest.mark.usefixtures("housekeeping")
 
 
 async def test_a_dispatcher_removes_the_names_whose_time_is_over(house: House) -> None:

@@ -15,7 +15,7 @@ from uuid import UUID
 
 import pytest
 
-from relay.dispatcher import publisher, surplus
+from relay.dispatcher import publisher
 from relay.dispatcher.alarm import Alarm
 from relay.dispatcher.mode import Mode
 from relay.dispatcher.publisher import Publisher, Publishing
@@ -26,7 +26,8 @@ from relay.store.database import Database
 from tests.support.dispatching import TUNING, House
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
-from tests.support.world import real_ambient
+from tests.support.variants import slow_after
+from tests.support.world import hurried_ambient, real_ambient
 
 SWEEP_SECONDS = 0.3
 NOWHERE = "http://127.0.0.1:9/never"
@@ -39,12 +40,6 @@ async def tell_nobody(_: UUID) -> None:
 @pytest.fixture
 def stream() -> MemoryStream:
     return MemoryStream()
-
-
-@pytest.fixture(autouse=True)
-def often(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The broker is asked for what it holds more often than once a second."""
-    monkeypatch.setattr(publisher, "STANDING_SECONDS", 0.05)
 
 
 @asynccontextmanager
@@ -60,7 +55,7 @@ async def publishing(
     alarm: Alarm | None = None,
 ) -> AsyncIterator[None]:
     """A publisher that runs inside the block, with nobody who reads."""
-    world = world or real_ambient()
+    world = world or hurried_ambient(0.03)
     alarm = alarm or Alarm(world.monotonic)
     announces = await Database.connect(house.dsn, name="announces", size=1)
     running = Publisher(
@@ -69,7 +64,9 @@ async def publishing(
         mark_closed=tell_nobody,
         mode=mode or Mode(alarm=alarm, clock=time.monotonic, emit=house.ear),
         alarm=alarm,
-        tuning=Publishing(poll_seconds=0.1, sweep_seconds=sweep, stands_down=stands_down, most=most),
+        tuning=Publishing(
+            poll_seconds=0.03, sweep_seconds=sweep, stands_down=stands_down, most=most, standing_seconds=0.05
+        ),
         ambient=world,
         emit=house.ear,
     )
@@ -107,7 +104,7 @@ async def test_what_is_due_is_announced_once(house: House, stream: MemoryStream)
 
 
 async def test_what_is_delayed_is_not_in_the_broker(house: House, stream: MemoryStream) -> None:
-    """C126: a retry in two hours, however long the broker's patience is."""
+    """A retry in two hours, however long the broker's patience is."""
     await house.events(5, await house.endpoint(NOWHERE))
     await house.execute("update deliveries set due_at = now() + interval '2 hours'")
     async with publishing(house, stream):
@@ -134,7 +131,7 @@ async def test_a_lane_with_a_rate_and_a_deep_backlog_does_not_flood_the_stream(
     await house.events(500, slow)
     async with publishing(house, stream):
         await house.until(lambda: len(unread(stream)) == 7)
-        await more_rounds(house, 10)
+        await more_rounds(house, 6)
     assert len(unread(stream)) == 7
 
 
@@ -142,7 +139,7 @@ async def test_what_is_announced_and_not_claimed_is_bounded(house: House, stream
     for _ in range(3):
         await house.events(200, await house.endpoint(NOWHERE, max_in_flight=200))
     async with publishing(house, stream, most=100):
-        await more_rounds(house, 20)
+        await more_rounds(house, 8)
     announced = sum(unread(stream).values())
     assert 25 <= announced <= 100, "each of the three has a share, and the shares are within the bound"
 
@@ -151,7 +148,7 @@ async def test_the_sweep_stands_down_while_something_is_unread(house: House, str
     await house.events(60, await house.endpoint(NOWHERE))
     async with publishing(house, stream):
         await house.until(lambda: len(unread(stream)) == 60)
-        await more_rounds(house, 10, Loop.SWEEP)
+        await more_rounds(house, 6, Loop.SWEEP)
     assert sum(unread(stream).values()) == 60
 
 
@@ -199,14 +196,13 @@ async def test_a_server_whose_clock_was_put_back_is_told_nothing_again(house: Ho
     async with publishing(house, stream):
         await house.until(lambda: len(unread(stream)) == 10)
         stream.put_back(3_600.0)
-        await more_rounds(house, 10, Loop.SWEEP)
+        await more_rounds(house, 6, Loop.SWEEP)
     assert sum(unread(stream).values()) == 10
 
 
 async def test_what_an_empty_broker_has_lost_is_announced_again_without_waiting_for_the_sweep(
     house: House, stream: MemoryStream
 ) -> None:
-    """C130."""
     await house.events(10, await house.endpoint(NOWHERE))
     async with publishing(house, stream, sweep=3_600.0):
         await house.until(lambda: len(unread(stream)) == 10)
@@ -241,7 +237,7 @@ async def test_a_publisher_whose_broker_is_away_leaves_the_lock_to_another_one(
 @pytest.fixture
 def reads(house: House) -> Mode:
     """The mode of a process that reads its broker, whatever its publisher does."""
-    mode = Mode(alarm=Alarm(time.monotonic), clock=time.monotonic, emit=house.ear)
+    mode = Mode(alarm=Alarm(time.monotonic), clock=time.monotonic, emit=house.ear, shortest_rest=0.05)
     mode.served(Loop.CLAIMER)
     return mode
 
@@ -251,10 +247,9 @@ def modes(house: House) -> list[bool]:
 
 
 async def test_a_broker_that_takes_no_announcement_is_told_of_once(
-    house: House, stream: MemoryStream, reads: Mode, monkeypatch: pytest.MonkeyPatch
+    house: House, stream: MemoryStream, reads: Mode
 ) -> None:
     """It answers what it holds all the while, and there is something to announce all the while."""
-    monkeypatch.setattr(publisher, "RETRY_SECONDS", 0.01)
     await house.events(10, await house.endpoint(NOWHERE))
     stream.demote()
     async with publishing(house, stream, mode=reads):
@@ -268,10 +263,9 @@ async def test_a_broker_that_takes_no_announcement_is_told_of_once(
 
 
 async def test_a_broker_that_comes_back_with_something_unread_serves_at_once(
-    house: House, stream: MemoryStream, reads: Mode, monkeypatch: pytest.MonkeyPatch
+    house: House, stream: MemoryStream, reads: Mode
 ) -> None:
     """Where nobody else reads, nobody would read it before that."""
-    monkeypatch.setattr(publisher, "RETRY_SECONDS", 0.01)
     await house.events(10, await house.endpoint(NOWHERE))
     async with publishing(house, stream, mode=reads):
         await house.until(lambda: len(unread(stream)) == 10)
@@ -294,7 +288,7 @@ class Rests(Alarm):
         await super().wait(min(limit, 0.01))
 
 
-@pytest.mark.parametrize("seconds", [0.1, 1.4, 60.0])
+@pytest.mark.parametrize("seconds", slow_after(1, [60.0, 0.1, 1.4]))
 async def test_a_leader_whose_looks_are_slow_rests_no_longer_than_it_may_be_silent(
     house: House, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch, seconds: float
 ) -> None:
@@ -315,7 +309,7 @@ async def test_a_leader_whose_looks_are_slow_rests_no_longer_than_it_may_be_sile
 
 async def test_an_idle_publisher_asks_the_broker_nothing(house: House, stream: MemoryStream) -> None:
     async with publishing(house, stream):
-        await more_rounds(house, 10)
+        await more_rounds(house, 6)
     assert stream.calls == {"standing": 1}
 
 
@@ -330,29 +324,33 @@ class Counting(MemoryBroker):
 
 
 async def test_of_two_dispatchers_one_announces_and_the_other_one_after_it(
-    house: House, receiver: Receiver, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
+    house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    monkeypatch.setattr(surplus, "KEPT_WINDOWS", 1_000)  # nothing is passed on, which is announced as well
     brokers = [Counting(stream, consumer=str(number), emit=house.ear) for number in range(2)]
     for broker in brokers:
         broker.told = Counter()
     endpoint = await house.endpoint(receiver.url("/ok"))
     first, second = brokers
     tuning = replace(TUNING, sweep_seconds=3_600.0)  # nobody looks by himself, however long the broker is silent
+
+    async def deliver_five():
+        """Send one at a time: a dispatcher would pass on a surplus, and that is announced too."""
+        for _ in range(5):
+            before = len(house.heard(AttemptsRecorded))
+            await house.event(endpoint)
+            await house.until(lambda before=before: len(house.heard(AttemptsRecorded)) > before)
+
     async with house.dispatching(tuning, broker=first) as leader:
         await stream.until_consumed()
-        await house.events(50, endpoint)
-        await house.until(lambda: sum(len(each.attempts) for each in house.heard(AttemptsRecorded)) == 50)
+        await deliver_five()
         async with house.dispatching(tuning, broker=second):
             await stream.until_consumed(2)
-            await house.events(50, endpoint)
-            await house.until(lambda: sum(len(each.attempts) for each in house.heard(AttemptsRecorded)) == 100)
-            assert (first.told.total(), second.told.total()) == (100, 0)
+            await deliver_five()
+            assert (first.told.total(), second.told.total()) == (10, 0)
             leader.stop.set()
             await leader.task
-            await house.events(50, endpoint)
-            await house.until(lambda: sum(len(each.attempts) for each in house.heard(AttemptsRecorded)) == 150)
-            assert second.told.total() == 50
+            await deliver_five()
+            assert second.told.total() == 5
 
 
 async def test_a_lane_that_is_closed_is_told_of_as_without_a_broker(

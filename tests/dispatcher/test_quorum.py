@@ -43,7 +43,7 @@ PATIENT = replace(QUORUM, quorum_seconds=60.0)
 async def house(cluster: Cluster, cluster_database: str) -> AsyncIterator[House]:
     dsn = cluster.dsn(cluster_database)
     database = await Database.connect(dsn, name="tests", size=3)
-    yield House(dsn, database)
+    yield House(dsn, database, housekeeping=False)
     cluster.thaw()
     await database.close()
 
@@ -85,7 +85,7 @@ async def confirmed(house: House, receipt: UUID, log_from: int) -> None:
         assert fate is not Voided.VOID
         return fate is Voided.CONFIRMED
 
-    await eventually(is_found, 10.0, "the void finds that the standbys have everything")
+    await eventually(is_found, 30.0, "the void finds that the standbys have everything")
 
 
 async def write_without_end(house: House) -> None:
@@ -110,7 +110,7 @@ async def log_end(house: House) -> int:
 
 async def test_what_the_quorum_has_is_sent(house: House, receiver: Receiver) -> None:
     endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUORUM):
+    async with house.dispatching(PATIENT):
         await house.events(20, endpoint)
         await closed(house, 20)
     assert len(receiver.received()) == 20
@@ -181,7 +181,7 @@ async def test_what_is_declared_void_while_its_proof_is_waited_for_is_never_sent
         log_from = await log_end(house)
         receipt = await house.event(endpoint)
         await house.until(lambda: house.heard(DeliveriesClaimed) != [])
-        await eventually(partial(old_enough, house), 10.0, "the event is as old as what is declared void")
+        await eventually(partial(old_enough, house), 30.0, "the event is as old as what is declared void")
         assert await void(house, receipt, log_from) is Voided.VOID
         cluster.thaw()
         await house.event(endpoint)

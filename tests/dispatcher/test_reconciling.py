@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-import pytest
-
 from relay.dispatcher import reconciler
 from relay.domain.delivery import DeadReason, DeliveryStatus
 from relay.domain.endpoint import AckMode
@@ -13,17 +11,13 @@ from relay.domain.receipt import ReceiptOutcome
 from relay.domain.telemetry import AttemptsRecorded, DeadLettered, LeasesLost, Loop, LoopSucceeded, ReceiptsRedriven
 from relay.store.acks import Acks, AckWanted
 from relay.store.health import Promises
-from tests.support.dispatching import TENANT, TUNING, House
+from tests.support.dispatching import DEADLINE, TENANT, TUNING, House
+from tests.support.gate import Gate
 from tests.support.receiver import Receiver
+from tests.support.world import hurried_ambient
 
 PATIENT = replace(TUNING, promises=Promises(ack_seconds=3600.0))
 HASTY = replace(TUNING, promises=Promises(ack_seconds=0.001))
-
-
-@pytest.fixture(autouse=True)
-def haste(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The reconciler looks often."""
-    monkeypatch.setattr(reconciler, "LEAST_SECONDS", 0.02)
 
 
 async def test_a_2xx_of_an_endpoint_that_acks_itself_is_no_ack(house: House, receiver: Receiver) -> None:
@@ -43,7 +37,7 @@ async def test_what_nobody_acks_is_sent_again_to_it_alone_and_dead_after_twelve_
 ) -> None:
     silent = await house.endpoint(receiver.url(), ack=AckMode.EXPLICIT)
     receipt = await house.event(silent, await house.endpoint(receiver.url()))
-    async with house.dispatching(HASTY):
+    async with house.dispatching(HASTY, ambient=hurried_ambient(0.1)):
         await house.until(lambda: bool(house.heard(DeadLettered)))
     (told,) = house.heard(DeadLettered)
     assert sum(each.count for each in house.heard(ReceiptsRedriven)) == reconciler.MOST_GENERATIONS - 1
@@ -61,13 +55,13 @@ async def test_the_reconciler_tells_that_it_is_there(house: House) -> None:
         await house.until(lambda: any(each.loop is Loop.RECONCILER for each in house.heard(LoopSucceeded)))
 
 
-async def test_an_endpoint_that_acks_before_it_answers_loses_nobody_a_lease(house: House, receiver: Receiver) -> None:
-    url = receiver.url("/slow?ms=500")
-    async with house.dispatching(PATIENT):
-        receipt = await house.event(await house.endpoint(url, ack=AckMode.EXPLICIT))
-        await receiver.arrive(1, 15.0)
+async def test_an_endpoint_that_acks_before_it_answers_loses_nobody_a_lease(house: House) -> None:
+    async with Gate() as gate, house.dispatching(PATIENT):
+        receipt = await house.event(await house.endpoint(gate.url, ack=AckMode.EXPLICIT))
+        visit = await gate.visit(DEADLINE)
         delivery = await house.delivery(receipt)
         await Acks(house.database).acknowledge([AckWanted(TENANT, receipt, delivery.id)])
+        visit.answer()
         await house.until(lambda: bool(house.heard(AttemptsRecorded)))
     assert house.heard(LeasesLost) == []
     assert (await house.receipt(receipt)).outcome is ReceiptOutcome.DELIVERED

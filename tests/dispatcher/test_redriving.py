@@ -53,7 +53,7 @@ async def until_status(house: House, receipt: UUID, status: DeliveryStatus) -> N
 
 
 async def test_each_deliberate_request_makes_one_attempt_and_a_repeated_one_none(house: House) -> None:
-    """Case C85: a press on the dead one, a press that works, one after it worked, two under names of their own, and
+    """A press on the dead one, a press that works, one after it worked, two under names of their own, and
     both of these once more."""
     with ScriptedServer(answering(NO, NO, OK)) as server:
         endpoint = await house.endpoint(server.url(), retry=ONE)
@@ -76,7 +76,7 @@ async def test_each_deliberate_request_makes_one_attempt_and_a_repeated_one_none
 
 
 async def test_manual_attempts_and_scheduled_ones_are_numbered_as_one(house: House) -> None:
-    """Case C86: three by the schedule, one by hand, the rest by the schedule, which counts anew from there."""
+    """Three by the schedule, one by hand, the rest by the schedule, which counts anew from there."""
     rule = {"max_attempts": 4, "base_seconds": 100.0, "max_seconds": 100.0}
     with ScriptedServer(answering(NO)) as server:
         endpoint = await house.endpoint(server.url(), retry=rule)
@@ -98,7 +98,6 @@ async def test_manual_attempts_and_scheduled_ones_are_numbered_as_one(house: Hou
 
 
 async def test_two_manual_requests_at_once_give_no_number_twice(house: House) -> None:
-    """Case C86."""
     with ScriptedServer(answering(NO, OK)) as server:
         endpoint = await house.endpoint(server.url(), retry=ONE)
         async with house.dispatching():

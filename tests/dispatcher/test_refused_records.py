@@ -2,52 +2,60 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 import pytest
 
-from relay.dispatcher import ClaimTuning, reaper
 from relay.domain.delivery import DeliveryStatus
 from relay.domain.receipt import ReceiptOutcome
 from relay.domain.telemetry import DeadLettered, LeasesReaped, Loop, LoopCrashed, LoopHeldUp, ReceiptsClosed
-from tests.support.dispatching import TUNING, House
+from tests.support.dispatching import House
 from tests.support.receiver import Receiver
 from tests.support.refusing import DISK_FULL, READ_ONLY, accept_records, refuse_records
+from tests.support.variants import slow_after
+from tests.support.world import hurried_ambient
 
-BRIEF = replace(TUNING, claim=ClaimTuning(batch=100, lease_seconds=1.7, poll_seconds=0.2))
+
+def recorder_crashes(house):
+    return sum(each.loop is Loop.RECORDER for each in house.heard(LoopCrashed))
+
+
+async def expire_leases(house):
+    await house.execute("update deliveries set lease_until = now() - interval '1 second' where status = 'in_flight'")
 
 
 async def test_a_record_that_is_always_refused_is_no_reason_to_deliver_for_ever(
-    house: House, receiver: Receiver, monkeypatch: pytest.MonkeyPatch
+    house: House, receiver: Receiver
 ) -> None:
-    """Case C97, a unique violation: each round waits for its lease, counts as an attempt, and is told as a crash. The
+    """After a unique violation, each round waits for its lease, counts as an attempt, and is told as a crash. The
     generation's attempts bound the requests; the others' records are written meanwhile."""
-    monkeypatch.setattr(reaper, "EVERY_SECONDS", 0.2)
-    endpoint = await house.endpoint(receiver.url("/ok/refused"), retry={"max_attempts": 2}, timeout_seconds=1.0)
-    healthy = await house.endpoint(receiver.url("/ok/healthy"), timeout_seconds=1.0)
+    endpoint = await house.endpoint(receiver.url("/ok/refused"), retry={"max_attempts": 2})
+    healthy = await house.endpoint(receiver.url("/ok/healthy"))
     receipt = await house.event(endpoint)
     refused = (await house.delivery(receipt)).id
     await refuse_records(house.database, where=f"new.delivery_id = '{refused}'")
-    async with house.dispatching(BRIEF):
+    async with house.dispatching(ambient=hurried_ambient(0.1)):
         await house.events(5, healthy)
         await house.until(lambda: sum(each.count for each in house.heard(ReceiptsClosed)) == 5)
-        # two rounds more than there are attempts
-        await house.until(lambda: sum(each.count for each in house.heard(LeasesReaped)) >= 4, 30.0)
+        for rounds in range(1, 5):  # Two rounds more than there are attempts.
+            await house.until(lambda rounds=rounds: recorder_crashes(house) >= rounds)
+            await expire_leases(house)
+        await house.until(lambda: recorder_crashes(house) >= 5)
+        assert sum(each.count for each in house.heard(LeasesReaped)) == 4
         assert len(receiver.received("/ok/refused")) == 2
         crashed = {each.loop for each in house.heard(LoopCrashed)}
         assert crashed == {Loop.RECORDER, Loop.REAPER}
         await accept_records(house.database)
-        await house.until(lambda: bool(house.heard(DeadLettered)), 30.0)
+        await expire_leases(house)
+        await house.until(lambda: bool(house.heard(DeadLettered)))
     delivery = await house.delivery(receipt)
     assert delivery.status is DeliveryStatus.DEAD
     assert len(receiver.received("/ok/refused")) == 2
 
 
-@pytest.mark.parametrize("code", [READ_ONLY, DISK_FULL])
+@pytest.mark.parametrize("code", slow_after(1, [DISK_FULL, READ_ONLY]))
 async def test_what_cannot_be_written_now_is_written_later_and_sent_once(
     house: House, receiver: Receiver, code: str
 ) -> None:
-    """Case C97: a transaction that turned out to be read-only, a disk that is full. The loop is told as held up, and
+    """A transaction that turned out to be read-only, a disk that is full. The loop is told as held up, and
     tries again later each time."""
     endpoint = await house.endpoint(receiver.url("/ok"))
     await refuse_records(house.database, code=code)

@@ -43,7 +43,7 @@ async def test_a_measurement_takes_a_twentieth_of_the_time_and_there_is_one_ever
         store=Health(database), signals=Signals(database), promises=DEFAULT_PROMISES, ambient=ambient, emit=ear
     )
     running = asyncio.create_task(reporter.run())
-    async with asyncio.timeout(10):
+    async with asyncio.timeout(30):
         await enough.wait()
     running.cancel()
     await asyncio.wait([running])
@@ -76,7 +76,7 @@ async def test_the_reaper_rests_by_the_same_rule(
     ambient = replace(real_ambient(), monotonic=lambda: next(clock), sleep=sleep)
     reaper = Reaper(queue=Queue(database, database), alarm=Alarm(time.monotonic), ambient=ambient, emit=Ear())
     running = asyncio.create_task(reaper.run())
-    async with asyncio.timeout(10):
+    async with asyncio.timeout(30):
         await enough.wait()
     running.cancel()
     await asyncio.wait([running])

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import asyncio
+from dataclasses import replace
+
 import pytest
 
-from relay.dispatcher import reporter
 from relay.domain.housekeeping import QueueMeasured, ReportingEnded
 from tests.support.dispatching import House
+from tests.support.world import real_ambient
+
+pytestmark = pytest.mark.usefixtures("housekeeping")
 
 END_THE_HOLDER = """
     select pg_terminate_backend(pid) from pg_locks
@@ -14,12 +19,10 @@ END_THE_HOLDER = """
 """
 
 
-async def test_a_reporter_whose_session_has_ended_stops_showing_rows_at_once(
-    house: House, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_reporter_whose_session_has_ended_stops_showing_rows_at_once(house: House) -> None:
     """Not when it measures next: by then another one may have measured the same rows."""
-    monkeypatch.setattr(reporter, "EVERY_SECONDS", 3600.0)
-    async with house.dispatching():
+    never_wakes = replace(real_ambient(), sleep=lambda _seconds: asyncio.Event().wait())
+    async with house.dispatching(ambient=never_wakes):
         await house.until(lambda: bool(house.heard(QueueMeasured)))
         await house.execute(END_THE_HOLDER)
         await house.until(lambda: bool(house.heard(ReportingEnded)))

@@ -87,7 +87,7 @@ async def test_a_fault_of_the_world_holds_a_loop_up_and_a_bug_crashes_it(
 
 
 async def test_one_crashing_loop_leaves_the_others_running() -> None:
-    """Case C117: a loop that dies is told of and started again; no process goes on half alive."""
+    """A loop that dies is told of and started again; no process goes on half alive."""
     ear, steady = Ear(), asyncio.Event()
 
     async def broken() -> None:
@@ -123,7 +123,7 @@ async def test_a_loop_that_swallows_a_cancellation_is_cancelled_again() -> None:
     task = asyncio.create_task(supervise({Loop.REAPER: stubborn}, ambient=real_ambient(), emit=Ear()))
     await began.wait()
     task.cancel()
-    async with asyncio.timeout(10):
+    async with asyncio.timeout(30):
         await asyncio.wait([task])
     assert swallowed == 2
 

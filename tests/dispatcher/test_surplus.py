@@ -56,8 +56,9 @@ def test_each_lane_has_its_own_pause() -> None:
 def test_a_lane_that_always_has_too_much_is_passed_on_seldom() -> None:
     """As where the windows of the whole fleet are full, and what is passed on comes back at once."""
     surplus, passes = shared(Lanes(100)), 0
+    too_much = left(KEPT + 1)
     for hundredths in range(6_000):
-        passes += bool(surplus.of(left(KEPT + 50), hundredths / 100))
+        passes += bool(surplus.of(too_much, hundredths / 100))
     assert passes <= 60 / LONGEST_PASS_SECONDS + 6
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
+import math
 import os
 import time
 from collections.abc import AsyncIterator, Callable
@@ -25,8 +26,8 @@ from relay.domain.egress import EgressPolicy
 from relay.domain.endpoint import Destination, EndpointConfig, SignatureProfile
 from relay.domain.envelope import Envelope
 from relay.domain.secret import Secret
-from relay.domain.telemetry import Happening, Listener
-from relay.sender import HttpSender, SendLimits
+from relay.domain.telemetry import Happening, Listener, LoopSucceeded
+from relay.sender import HttpSender, ResolverLimits, SendLimits
 from relay.store.acks import Acks
 from relay.store.announcing import Announcing
 from relay.store.database import Commits, Database
@@ -43,6 +44,7 @@ from relay.store.wakeups import WakeupListener, WakeupSender
 from relay.transports.chat import Platforms
 from relay.transports.prepared import Prepared, prepare
 from tests.support.deliveries import PAYLOAD, new_id
+from tests.support.scripted_dns import scripted_resolver
 from tests.support.world import Ear, real_ambient
 
 TENANT = "acct_default"
@@ -52,7 +54,13 @@ DEFAULT_PLATFORMS = Platforms()
 PATIENT_SECONDS = 40.0
 """How long a send may take, and its receiver say nothing: longer than a test, or a machine that is short of time, lets
 anybody wait, and within the lease. What a test keeps waiting is there when the test goes on."""
-PATIENT = SendLimits(silence_seconds=PATIENT_SECONDS)
+PATIENT = SendLimits(
+    connect_seconds=PATIENT_SECONDS,
+    silence_seconds=PATIENT_SECONDS,
+    stall_seconds=math.inf,
+    resolver=ResolverLimits(answer_seconds=PATIENT_SECONDS),
+)
+DEADLINE = 30.0
 RETRY = replace(DEFAULT, base_seconds=0.05, max_seconds=0.1, jitter=0.0)
 TUNING = Tuning(
     claim=ClaimTuning(batch=100, lease_seconds=60.0, poll_seconds=0.5),
@@ -64,9 +72,13 @@ TUNING = Tuning(
 
 
 class House:
-    """One database with everything to fill it, send from it and look into it."""
+    """One database with everything to fill it, send from it and look into it.
 
-    def __init__(self, dsn: str, database: Database) -> None:
+    Without `housekeeping`, its dispatchers do not maintain partitions, prune, roll up statistics or measure the queue.
+    """
+
+    def __init__(self, dsn: str, database: Database, *, housekeeping: bool = True) -> None:
+        self.housekeeping = housekeeping
         self.dsn = dsn
         self.database = database
         self.vault = Vault([new_key()])
@@ -168,46 +180,61 @@ class House:
     ) -> AsyncIterator[Running]:
         """A dispatcher that runs inside the block and is stopped in order at its end, if it is not stopped before.
 
-        `within` is the bound of its pools. Platforms may be one for all, or chosen for each destination. A send may
-        take `timeout_seconds`, unless its endpoint says otherwise.
+        `within` limits its database calls. Platforms may be one for all, or chosen for each destination. A send may
+        take `timeout_seconds`, unless its endpoint says otherwise. Hostnames do not resolve unless `limits` names a
+        scripted resolver.
         """
-        claims = await Database.connect(self.dsn, name="claims", size=1, commits=Commits.LAZY, within=within)
-        records = await Database.connect(self.dsn, name="records", size=3, within=within)
-        announces = await Database.connect(self.dsn, name="announces", size=1, within=within)
+        connecting = {} if within is None else {"connect_seconds": within}
+        listening = {} if within is None else {**connecting, "answer_seconds": within}
+        measuring = {} if within is None else {"measuring_seconds": within}
+        pool = partial(Database.connect, self.dsn, within=within, **connecting)
+        claims = await pool(name="claims", size=1, commits=Commits.LAZY)
+        records = await pool(name="records", size=3)
+        announces = await pool(name="announces", size=1)
         world = ambient or real_ambient()
         stop = asyncio.Event()
         destinations = Destinations(records, self.vault, default_retry=retry)
-        dispatcher = Dispatcher(
-            process=new_id(),
-            stores=Stores(
-                Queue(claims, records, gates),
-                Acks(records),
-                Health(records),
-                Retention(records),
-                Signals(records),
-                SignalDays(records),
-                WakeupListener(self.dsn, name="wake-ups"),
-                None if broker is None else Fleet(broker, Announcing(announces, gates)),
-            ),
-            directory=Directory(destinations, partial(_prepared, platforms, timeout_seconds)),
-            make_sender=partial(_sender, policy, limits),
-            tuning=tuning,
-            ambient=world,
-            emit=emit or self.ear,
-        )
-        task = asyncio.create_task(dispatcher.run(stop))
-        try:
-            yield Running(stop, task)
-        finally:
-            stop.set()
-            await asyncio.wait_for(task, 30)
-            await claims.close()
-            await records.close()
-            await announces.close()
+        with scripted_resolver(limits) as scripted:
+            dispatcher = Dispatcher(
+                process=new_id(),
+                stores=Stores(
+                    Queue(claims, records, gates),
+                    Acks(records),
+                    (Health if self.housekeeping else _HeartbeatsOnly)(records, **measuring),
+                    Retention(records) if self.housekeeping else _Parked(),
+                    Signals(records),
+                    SignalDays(records) if self.housekeeping else _Parked(),
+                    WakeupListener(self.dsn, name="wake-ups", quiet_seconds=tuning.quiet_seconds, **listening),
+                    None if broker is None else Fleet(broker, Announcing(announces, gates)),
+                ),
+                directory=Directory(destinations, partial(_prepared, platforms, timeout_seconds)),
+                make_sender=partial(_sender, policy, scripted),
+                tuning=tuning,
+                ambient=world,
+                emit=emit or self.ear,
+            )
+            task = asyncio.create_task(dispatcher.run(stop))
+            try:
+                yield Running(stop, task)
+            finally:
+                stop.set()
+                await asyncio.wait_for(task, 30)
+                await claims.close()
+                await records.close()
+                await announces.close()
 
-    async def until(self, holds: Callable[[], bool], within: float = 15.0) -> None:
+    async def until(self, holds: Callable[[], bool], within: float = DEADLINE) -> None:
         """Return once `holds()`, looked at after each happening. Raises `TimeoutError`."""
         await self.ear.until(holds, within)
+
+    async def more_rounds(self, loop, count):
+        """Return once a loop has succeeded `count` more times."""
+
+        def rounds():
+            return sum(each.loop is loop for each in self.heard(LoopSucceeded))
+
+        wanted = rounds() + count
+        await self.until(lambda: rounds() >= wanted)
 
     def heard(self, kind: type[Happening]) -> list[Any]:
         """Everything of one kind that was emitted so far."""
@@ -220,6 +247,27 @@ class Running:
 
     stop: asyncio.Event
     task: asyncio.Task[None]
+
+
+async def _park(*_arguments, **_keywords):
+    await asyncio.Event().wait()
+
+
+class _Parked:
+    """A store whose calls never return, so that the loop that uses it costs nothing."""
+
+    def __getattr__(self, _name):
+        return _park
+
+
+class _HeartbeatsOnly(Health):
+    """Writes heartbeats, and parks the maintainer and the reporter."""
+
+    ensure_partitions = _park
+
+    @asynccontextmanager
+    async def reporting(self):
+        yield await _park()
 
 
 def _prepared(

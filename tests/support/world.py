@@ -7,6 +7,7 @@ import os
 import random
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from datetime import UTC, datetime
 from typing import TypeVar
 
@@ -27,6 +28,11 @@ def real_ambient() -> Ambient:
     )
 
 
+def hurried_ambient(longest_sleep):
+    """Return the real clocks, with every sleep cut to `longest_sleep`, so that periodic loops run that often."""
+    return replace(real_ambient(), sleep=lambda seconds: asyncio.sleep(min(seconds, longest_sleep)))
+
+
 class Ear:
     """Hears every happening; tests wait for one with a deadline instead of sleeping."""
 
@@ -42,7 +48,7 @@ class Ear:
         """Everything of one kind that was heard so far."""
         return [each for each in self.heard if isinstance(each, kind)]
 
-    async def until(self, holds: Callable[[], bool], within: float = 10.0) -> None:
+    async def until(self, holds: Callable[[], bool], within: float = 30.0) -> None:
         """Return once `holds()`, looked at after each happening. Raises `TimeoutError`."""
         async with asyncio.timeout(within):
             while not holds():
