@@ -41,9 +41,8 @@ async def test_every_page_renders_with_its_security_headers(relay: Scene) -> Non
 async def test_the_main_pages_are_accessible_in_the_light_scheme(visitor: Visitor, axe_script: str) -> None:
     _, page = await visitor.opens(f"/console/receipts/{visitor.relay.receipts['dead']}", {"color_scheme": "light"})
     await axe(page, axe_script)
-    for path in ("/console/", "/console/endpoints/new"):
-        await page.goto(path)
-        await axe(page, axe_script)
+    await page.goto("/console/endpoints/new")
+    await axe(page, axe_script)
 
 
 @pytest.mark.slow

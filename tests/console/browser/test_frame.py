@@ -6,12 +6,11 @@ import re
 
 import httpx
 import pytest
-from playwright.async_api import Page, expect
+from playwright.async_api import expect
 
 from relay.console.notices import NOTICES
 from relay.console.rendering import NAVIGATION
-from relay.console.sessions import COOKIE
-from tests.console.browser.conftest import Visitor, http_client, sign_in
+from tests.console.browser.conftest import Visitor, http_client, session_token, sign_in
 from tests.support.browser import WITHOUT_SCRIPT, Watch
 from tests.support.scene import Scene
 
@@ -20,15 +19,11 @@ TARGET_OF_FOCUS = "document.activeElement.getAttribute('href') ?? document.activ
 STATIC_PAGE = "/console/settings/schemas"
 
 
-async def token_of(page: Page) -> str:
-    """The token of a page's forms."""
-    return str(await page.locator("input[name=csrf]").first.input_value())
-
-
-async def cookie_of(watch: Watch) -> str:
-    """The session's token."""
-    (cookie,) = [each for each in await watch.context.cookies() if each.get("name") == COOKIE]
-    return str(cookie.get("value"))
+async def token_of(scene: Scene, cookie: str) -> str | None:
+    """Return the CSRF token of a session's forms, or None if the session has ended."""
+    async with http_client(scene, cookie) as client:
+        found = re.search(r'name="csrf" value="(\w+)"', (await client.get(STATIC_PAGE)).text)
+    return found and found[1]
 
 
 async def sign_out(scene: Scene, cookie: str, **fields: str) -> httpx.Response:
@@ -39,7 +34,7 @@ async def sign_out(scene: Scene, cookie: str, **fields: str) -> httpx.Response:
 
 async def is_over(watch: Watch) -> bool:
     """Whether the session of a context has ended, as the next request with its cookie shows."""
-    response = await watch.context.request.get("/console/settings/schemas", max_redirects=0)
+    response = await watch.context.request.get(STATIC_PAGE, max_redirects=0)
     return response.headers.get("location", "").startswith("/console/sign-in")
 
 
@@ -115,23 +110,22 @@ async def test_no_script_can_read_the_cookie(visitor: Visitor) -> None:
     assert cookie.get("path") == "/console"
 
 
-async def test_a_form_without_a_token_changes_nothing(visitor: Visitor) -> None:
-    watch, _ = await visitor.opens(STATIC_PAGE)
-    assert (await sign_out(visitor.relay, await cookie_of(watch))).status_code == 403
-    assert not await is_over(watch)
+async def test_a_form_without_a_token_changes_nothing(relay: Scene) -> None:
+    cookie = await session_token(relay, relay.admin)
+    assert (await sign_out(relay, cookie)).status_code == 403
+    assert await token_of(relay, cookie)
 
 
-async def test_a_form_with_the_token_of_another_session_changes_nothing(visitor: Visitor) -> None:
-    watch, _ = await visitor.opens(STATIC_PAGE)
-    _, other = await visitor.opens(STATIC_PAGE)
-    assert (await sign_out(visitor.relay, await cookie_of(watch), csrf=await token_of(other))).status_code == 403
-    assert not await is_over(watch)
+async def test_a_form_with_the_token_of_another_session_changes_nothing(relay: Scene) -> None:
+    cookie, other = [await session_token(relay, relay.admin) for _ in range(2)]
+    assert (await sign_out(relay, cookie, csrf=await token_of(relay, other))).status_code == 403
+    assert await token_of(relay, cookie)
 
 
-async def test_a_form_with_its_own_token_does_what_it_says(visitor: Visitor) -> None:
-    watch, page = await visitor.opens(STATIC_PAGE)
-    assert (await sign_out(visitor.relay, await cookie_of(watch), csrf=await token_of(page))).status_code == 303
-    assert await is_over(watch)
+async def test_a_form_with_its_own_token_does_what_it_says(relay: Scene) -> None:
+    cookie = await session_token(relay, relay.admin)
+    assert (await sign_out(relay, cookie, csrf=await token_of(relay, cookie))).status_code == 303
+    assert await token_of(relay, cookie) is None
 
 
 @pytest.mark.slow
