@@ -128,15 +128,17 @@ def ids_of(shown: list[DeadLetter]) -> list[UUID]:
 
 
 @own_database
-@each_filter
 async def test_the_list_read_in_pages_has_every_dead_letter_once_and_newest_first(
-    world: World, letters: DeadLetters, thousand: None, wanted: DeadLetterFilter
+    world: World, letters: DeadLetters, thousand: None
 ) -> None:
-    assert ids_of(await read(letters, wanted)) == await expected(world, wanted) != []
+    for wanted in FILTERS:
+        assert ids_of(await read(letters, wanted)) == await expected(world, wanted) != [], wanted
 
 
 @own_database
-@each_filter
+@pytest.mark.parametrize(
+    "wanted", [*FILTERS[:2], *(pytest.param(each, marks=pytest.mark.slow) for each in FILTERS[2:])]
+)
 async def test_what_is_there_throughout_is_shown_once_while_letters_come_and_go(
     world: World, letters: DeadLetters, thousand: None, wanted: DeadLetterFilter
 ) -> None:

@@ -80,7 +80,11 @@ FILTERS = [
     ReceiptFilter(consumer="b", type="invoice"),
 ]
 
-each_filter = pytest.mark.parametrize("wanted", FILTERS, ids=lambda each: str(each).removeprefix("ReceiptFilter"))
+each_filter = pytest.mark.parametrize(
+    "wanted",
+    [FILTERS[0], FILTERS[4], *(pytest.param(each, marks=pytest.mark.slow) for each in FILTERS[1:4] + FILTERS[5:])],
+    ids=lambda each: str(each).removeprefix("ReceiptFilter"),
+)
 
 
 async def expected(world: World, wanted: ReceiptFilter, tenant: str = TENANT) -> list[UUID]:
@@ -98,11 +102,11 @@ async def expected(world: World, wanted: ReceiptFilter, tenant: str = TENANT) ->
 
 
 @own_database
-@each_filter
 async def test_a_list_read_in_pages_has_every_receipt_once_and_newest_first(
-    world: World, history: History, thousand: list[UUID], wanted: ReceiptFilter
+    world: World, history: History, thousand: list[UUID]
 ) -> None:
-    assert await read_receipts(history, wanted) == await expected(world, wanted) != []
+    for wanted in FILTERS:
+        assert await read_receipts(history, wanted) == await expected(world, wanted) != [], wanted
 
 
 @own_database
@@ -212,10 +216,7 @@ async def test_a_name_that_no_endpoint_ever_had_is_refused(world: World, history
 
 
 @own_database
-@each_filter
-async def test_another_tenants_receipts_never_appear(
-    world: World, history: History, thousand: list[UUID], wanted: ReceiptFilter
-) -> None:
+async def test_another_tenants_receipts_never_appear(world: World, history: History, thousand: list[UUID]) -> None:
     await world.add_tenant(OTHER, 1)
     config = EndpointConfig(name="a", url="http://h/")
     lanes = [await world.add_endpoint(replace(config, name=name), tenant=OTHER) for name in ("a", "b")]
@@ -227,10 +228,11 @@ async def test_another_tenants_receipts_never_appear(
     ]
     await world.append(*events)
     theirs = {each.envelope.receipt_id for each in events}
-    assert theirs.isdisjoint(await read_receipts(history, wanted, limit=100))
-    mine = await read_receipts(history, wanted, limit=5, tenant=OTHER)
-    assert mine == await expected(world, wanted, OTHER)
-    assert set(mine) <= theirs
+    for wanted in FILTERS:
+        assert theirs.isdisjoint(await read_receipts(history, wanted, limit=100)), wanted
+        mine = await read_receipts(history, wanted, limit=5, tenant=OTHER)
+        assert mine == await expected(world, wanted, OTHER), wanted
+        assert set(mine) <= theirs, wanted
 
 
 async def test_receipts_that_share_a_key_range_are_listed_each_once(world: World, history: History) -> None:

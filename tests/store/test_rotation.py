@@ -145,9 +145,9 @@ async def test_a_claim_visits_sixty_four_open_lanes_and_the_next_one_goes_on_beh
     world: World, by_ids: bool
 ) -> None:
     lanes = await add_lanes(world, OPEN_LANES + 10)
-    await owe(world, 30 * len(lanes), lanes)
-    first = await one_claim(world, by_ids, batch=10 * OPEN_LANES)
-    second = await one_claim(world, by_ids, after=first.resume_after, batch=10 * OPEN_LANES)
+    await owe(world, 6 * len(lanes), lanes)
+    first = await one_claim(world, by_ids, batch=2 * OPEN_LANES)
+    second = await one_claim(world, by_ids, after=first.resume_after, batch=2 * OPEN_LANES)
     assert set(lanes_of(first.deliveries)) == set(lanes[:OPEN_LANES])
     assert (first.resume_after, first.came_around) == (lanes[OPEN_LANES - 1], False)
     assert set(lanes_of(second.deliveries)) == set(lanes[OPEN_LANES:] + lanes[: OPEN_LANES - 10])
