@@ -12,7 +12,10 @@ import pytest
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import AckMode, EndpointConfig, EndpointState, SignatureProfile
 from relay.store.db.errors import NameTaken, StoreRefused
+from tests.store.reuse import reuse_database
 from tests.store.world import TENANT, World, new_id
+
+pytestmark = reuse_database
 
 OTHER = "acct_other"
 FULL = EndpointConfig(

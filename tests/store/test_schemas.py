@@ -9,7 +9,10 @@ import pytest
 from relay.domain.events.schema import SchemaName
 from relay.store.journal.append import StaleSnapshot
 from relay.store.journal.schemas import EventType, Schemas
+from tests.store.reuse import reuse_database
 from tests.store.world import SOURCE, TENANT, World, event
+
+pytestmark = reuse_database
 
 FIRST = SchemaName("", 0)
 PAID = SchemaName("invoice.paid", 1)

@@ -11,7 +11,7 @@ from starlette.types import ASGIApp
 
 from relay.domain.runtime import Ambient
 from relay.domain.telemetry.events import Listener
-from relay.gateway.append.appender import MOST_WAITING, Appender
+from relay.gateway.append.appender import DEFAULT_TUNING, MOST_WAITING, Appender, AppendTuning
 from relay.gateway.append.wakeups import Wakeups
 from relay.gateway.route_cache import Snapshots
 from relay.gateway.routes import batch
@@ -40,6 +40,7 @@ class IngestLimits:
     batch_bytes: int
     waiting: int = MOST_WAITING
     traces: bool = False
+    tuning: AppendTuning = DEFAULT_TUNING
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,6 +116,7 @@ def create_gateway(
         emit=emit,
         barrier=barrier,
         most_waiting=limits.waiting,
+        tuning=limits.tuning,
     )
     single = Ingest(
         appender=appender,

@@ -6,11 +6,13 @@ import asyncio
 import contextlib
 import os
 import pwd
+import re
 import shutil
 import signal
 import subprocess
 import sys
 import tempfile
+import threading
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -20,7 +22,7 @@ import asyncpg
 import pytest
 
 import relay
-from relay.tools.embedded import EmbeddedServer
+from relay.tools.embedded import EmbeddedReplicas, EmbeddedServer, running_dsn
 from relay.tools.embedded.layout import Layout
 from relay.tools.embedded.postgres.postmaster import Postmaster
 from relay.tools.embedded.programs import find_programs
@@ -92,12 +94,21 @@ def data() -> Iterator[Path]:
         yield folder
 
 
+def copy(source, target):
+    """Copy a stopped server's directory. WAL segments are mostly zeros, which are not written."""
+    subprocess.run(["cp", "-a", "--sparse=always", source, target], check=True)
+
+
 @pytest.fixture(scope="package")
 def pristine() -> Iterator[Path]:
     """A data folder with an empty database in it, whose server was stopped; to be copied only."""
     with data_folder() as folder:
         server = EmbeddedServer(folder)
         server.start()
+        # No test needs the template databases, which hold half of the files that each copy would take.
+        for template in ("template0", "template1"):
+            rows(server.superuser_dsn, f"ALTER DATABASE {template} IS_TEMPLATE false")
+            rows(server.superuser_dsn, f"DROP DATABASE {template}")
         server.stop()
         yield folder
 
@@ -105,8 +116,43 @@ def pristine() -> Iterator[Path]:
 @pytest.fixture
 def used(pristine: Path, data: Path) -> Path:
     """A data folder for one test with an empty database in it; copying one is quicker than making one."""
-    subprocess.run(["cp", "-a", str(pristine), str(data)], check=True)
+    copy(pristine, data)
     return data
+
+
+@pytest.fixture(scope="package")
+def pristine_three(pristine):
+    """Create three stopped servers with one row in the table `kept`. Tests use copies of this directory."""
+    with data_folder() as folder:
+        copy(pristine, folder)
+        servers = EmbeddedReplicas(folder, 3, quorum=2)
+        servers.start()
+        rows(running_dsn(folder), "CREATE TABLE kept AS SELECT 1 AS n")
+        servers.stop()
+        yield folder
+
+
+@pytest.fixture
+def folder(pristine_three, data):
+    """Copy the three stopped servers for one test."""
+    copy(pristine_three, data)
+    return data
+
+
+def message_with(*values):
+    """Build a `match=` pattern for a message that contains all these values, in any order."""
+    return "(?s)" + "".join(f"(?=.*{re.escape(str(value))})" for value in values)
+
+
+def give_up_at(*values):
+    """Return arguments for `start` that cancel it at the first progress line that contains all these values."""
+    give_up = threading.Event()
+
+    def on_progress(line):
+        if all(str(value) in line for value in values):
+            give_up.set()
+
+    return {"on_progress": on_progress, "give_up": give_up}
 
 
 @pytest.fixture
@@ -114,8 +160,8 @@ def make_server() -> Iterator[Callable[..., EmbeddedServer]]:
     """Make servers that are stopped after the test."""
     with contextlib.ExitStack() as stack:
 
-        def make(folder: Path, settings: dict[str, str] | None = None) -> EmbeddedServer:
-            server = EmbeddedServer(folder, settings=settings)
+        def make(folder, **options):
+            server = EmbeddedServer(folder, **options)
             stack.callback(server.stop)
             return server
 
