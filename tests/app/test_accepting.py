@@ -13,7 +13,6 @@ import pytest
 
 from relay.process.sockets import listen
 from relay.settings import Bind
-from relay.web.server import acceptor as accepting
 from relay.web.server.acceptor import Acceptor
 
 PATIENCE_SECONDS = 20.0
@@ -85,12 +84,9 @@ class Exhausted:
         return self._listener.fileno()
 
 
-async def test_a_system_without_descriptors_is_given_a_moment(
-    listener: socket.socket, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(accepting, "PAUSE_SECONDS", 0.01)
+async def test_a_system_without_descriptors_is_given_a_moment(listener: socket.socket) -> None:
     exhausted = Exhausted(listener)
-    acceptor = Acceptor(exhausted, partial(Counted, "a"), None, 1.0)  # type: ignore[arg-type]  # what it uses of a socket
+    acceptor = Acceptor(exhausted, partial(Counted, "a"), None, 1.0, pause_seconds=0.01)
     assert await owner(listener.getsockname()) == b"a"
     assert exhausted.asked == 2
     acceptor.close()

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections import Counter
+from dataclasses import replace
 
 import pytest
 
 from relay.dispatcher.maintenance import partitions, queue_metrics, reaper
 from relay.dispatcher.pipeline import recorder
-from relay.domain.telemetry import maintenance
 from relay.domain.telemetry.events import Loop, LoopSucceeded
 from relay.store.queue import wakeups
 from tests.support.dispatching import TUNING, House
+from tests.support.world import hurried_ambient
 
 LOOPS = {
     Loop.CLAIMER, Loop.WAKEUPS, Loop.RECORDER, Loop.REAPER, Loop.HEARTBEAT, Loop.MAINTAINER, Loop.REPORTER,
@@ -30,13 +31,10 @@ def test_no_loop_is_silent_for_more_than_a_minute(module: object, period: str) -
     assert getattr(module, period) <= 60
 
 
-async def test_every_loop_of_a_dispatcher_without_work_renews_its_success(
-    house: House, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    for module, period in PERIODS:
-        monkeypatch.setattr(module, period, 0.1)
-    monkeypatch.setattr(maintenance, "REST_FOR_EACH", 0.0)  # however slow the machine makes a look
-    async with house.dispatching(TUNING):
+@pytest.mark.usefixtures("housekeeping")
+async def test_every_loop_of_a_dispatcher_without_work_renews_its_success(house: House) -> None:
+    tuning = replace(TUNING, heartbeat_seconds=0.1, quiet_seconds=0.1)
+    async with house.dispatching(tuning, ambient=hurried_ambient(0.1)):
         await house.until(lambda: set(LOOPS) <= {loop for loop, count in renewed(house).items() if count >= 3})
 
 

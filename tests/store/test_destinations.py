@@ -10,7 +10,10 @@ from relay.domain.delivery.backoff import DEFAULT, PATIENT
 from relay.domain.endpoints.config import AckMode, Destination, EndpointConfig, SignatureProfile, Transport
 from relay.store.encryption.vault import Vault, VaultLocked, new_key
 from relay.store.endpoints.config import Destinations
+from tests.store.reuse import reuse_database
 from tests.store.world import TENANT, World, new_id
+
+pytestmark = reuse_database
 
 CONFIG = EndpointConfig(name="ledger", url="http://127.0.0.1/hook")
 

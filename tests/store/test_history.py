@@ -17,7 +17,10 @@ from relay.store.db import filters
 from relay.store.db.filters import ReceiptFilter, UnknownConsumer
 from relay.store.db.paging import Page, walk
 from relay.store.history.listing import MOST_DELIVERIES, NEWEST, History
+from tests.store.reuse import own_database, reuse_database
 from tests.store.world import TENANT, World, attempt, event, new_id, of_event, of_type
+
+pytestmark = reuse_database
 
 OTHER = "acct_other"
 TYPES = ("invoice.paid", "invoice.paid.late", "user.added", "invoice")
@@ -77,7 +80,11 @@ FILTERS = [
     ReceiptFilter(consumer="b", type="invoice"),
 ]
 
-each_filter = pytest.mark.parametrize("wanted", FILTERS, ids=lambda each: str(each).removeprefix("ReceiptFilter"))
+each_filter = pytest.mark.parametrize(
+    "wanted",
+    [FILTERS[0], FILTERS[4], *(pytest.param(each, marks=pytest.mark.slow) for each in FILTERS[1:4] + FILTERS[5:])],
+    ids=lambda each: str(each).removeprefix("ReceiptFilter"),
+)
 
 
 async def expected(world: World, wanted: ReceiptFilter, tenant: str = TENANT) -> list[UUID]:
@@ -94,13 +101,15 @@ async def expected(world: World, wanted: ReceiptFilter, tenant: str = TENANT) ->
     return [row[0] for row in rows]
 
 
-@each_filter
+@own_database
 async def test_a_list_read_in_pages_has_every_receipt_once_and_newest_first(
-    world: World, history: History, thousand: list[UUID], wanted: ReceiptFilter
+    world: World, history: History, thousand: list[UUID]
 ) -> None:
-    assert await read_receipts(history, wanted) == await expected(world, wanted) != []
+    for wanted in FILTERS:
+        assert await read_receipts(history, wanted) == await expected(world, wanted) != [], wanted
 
 
+@own_database
 @each_filter
 async def test_what_is_there_throughout_is_shown_once_while_rows_come_and_change(
     world: World, history: History, thousand: list[UUID], wanted: ReceiptFilter
@@ -180,17 +189,14 @@ async def test_since_includes_its_millisecond_and_until_does_not(world: World, h
     assert await read_receipts(history, replace(wanted, until=since)) == []
 
 
-async def test_a_name_that_many_had_stands_for_the_living_one_and_those_removed_last(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(filters, "MOST_OF_A_NAME", 2)
+async def test_a_name_that_many_had_stands_for_the_living_one_and_those_removed_last(world: World) -> None:
     lanes = []
     for last in (False, False, True):
         lanes.append(await world.add_endpoint(EndpointConfig(name="ledger", url="http://h/")))
         if not last:
             await world.endpoints.remove(TENANT, lanes[-1])
     async with world.database.connection() as connection:
-        assert await filters.endpoints_of(connection, TENANT, "ledger") == [lanes[2], lanes[1]]
+        assert await filters.endpoints_of(connection, TENANT, "ledger", most=2) == [lanes[2], lanes[1]]
 
 
 async def test_a_removed_endpoints_name_still_finds_what_it_was_owed(world: World, history: History) -> None:
@@ -209,10 +215,8 @@ async def test_a_name_that_no_endpoint_ever_had_is_refused(world: World, history
         await history.receipts(TENANT, ReceiptFilter(consumer="theirs"), limit=5)
 
 
-@each_filter
-async def test_another_tenants_receipts_never_appear(
-    world: World, history: History, thousand: list[UUID], wanted: ReceiptFilter
-) -> None:
+@own_database
+async def test_another_tenants_receipts_never_appear(world: World, history: History, thousand: list[UUID]) -> None:
     await world.add_tenant(OTHER, 1)
     config = EndpointConfig(name="a", url="http://h/")
     lanes = [await world.add_endpoint(replace(config, name=name), tenant=OTHER) for name in ("a", "b")]
@@ -224,10 +228,11 @@ async def test_another_tenants_receipts_never_appear(
     ]
     await world.append(*events)
     theirs = {each.envelope.receipt_id for each in events}
-    assert theirs.isdisjoint(await read_receipts(history, wanted, limit=100))
-    mine = await read_receipts(history, wanted, limit=5, tenant=OTHER)
-    assert mine == await expected(world, wanted, OTHER)
-    assert set(mine) <= theirs
+    for wanted in FILTERS:
+        assert theirs.isdisjoint(await read_receipts(history, wanted, limit=100)), wanted
+        mine = await read_receipts(history, wanted, limit=5, tenant=OTHER)
+        assert mine == await expected(world, wanted, OTHER), wanted
+        assert set(mine) <= theirs, wanted
 
 
 async def test_receipts_that_share_a_key_range_are_listed_each_once(world: World, history: History) -> None:
@@ -260,6 +265,7 @@ async def test_a_receipt_in_a_list_shows_its_first_deliveries_and_how_many_it_ha
     assert replace(whole, deliveries=whole.deliveries[:MOST_DELIVERIES]) == shown
 
 
+@own_database
 async def test_a_list_shows_a_receipt_as_it_is_shown_alone(
     world: World, history: History, thousand: list[UUID]
 ) -> None:
@@ -267,6 +273,7 @@ async def test_a_list_shows_a_receipt_as_it_is_shown_alone(
     assert list(page.items) == [await world.receipts.get(TENANT, each.id) for each in page.items]
 
 
+@own_database
 async def test_a_page_that_looked_at_enough_is_short_and_tells_where_to_go_on() -> None:
     """Of a hundred thousand rows the last one is wanted."""
     asked: list[tuple[int, int]] = []

@@ -50,7 +50,14 @@ class Standing:
 
 
 class BrokerUnavailable(Exception):
-    """The broker is unreachable, timed out or returned an error. The message contains no credentials."""
+    """The broker is unreachable, timed out or returned an error. The message contains no credentials.
+
+    `reason` identifies the cause. It is the server's error code, such as `READONLY`, or a lowercase name of Relay's.
+    """
+
+    def __init__(self, message: str, *, reason: str = "") -> None:
+        super().__init__(message)
+        self.reason = reason
 
 
 class Broker(Protocol):

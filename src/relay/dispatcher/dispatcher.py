@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 from uuid import UUID
 
 from relay.broker import Broker
-from relay.dispatcher.broker.consumer import Consumer
-from relay.dispatcher.broker.mode import Mode
+from relay.dispatcher.broker.consumer import Consumer, ConsumerTuning
+from relay.dispatcher.broker.mode import REST_SECONDS, Mode
 from relay.dispatcher.broker.publisher import Publisher, Publishing
 from relay.dispatcher.maintenance.ack_timeouts import Reconciler
 from relay.dispatcher.maintenance.heartbeat import Heartbeat
@@ -21,14 +21,14 @@ from relay.dispatcher.maintenance.partitions import Maintainer
 from relay.dispatcher.maintenance.pruner import Pruner
 from relay.dispatcher.maintenance.queue_metrics import Reporter
 from relay.dispatcher.maintenance.reaper import Reaper
-from relay.dispatcher.maintenance.stats_rollup import Condenser
+from relay.dispatcher.maintenance.stats_rollup import DAYS_EVERY_SECONDS, Condenser
 from relay.dispatcher.pipeline.admission import Boarding
 from relay.dispatcher.pipeline.claimer import Claimer, ClaimTuning
 from relay.dispatcher.pipeline.endpoint_cache import Directory
 from relay.dispatcher.pipeline.executor import Landing, Launcher
 from relay.dispatcher.pipeline.in_flight import Flight, Flights
 from relay.dispatcher.pipeline.quorum_check import Proofs
-from relay.dispatcher.pipeline.recorder import Recorder
+from relay.dispatcher.pipeline.recorder import QUIET_SECONDS, Recorder
 from relay.dispatcher.pipeline.wakeup import Alarm
 from relay.dispatcher.supervisor import Body, supervise
 from relay.domain.delivery.outcome import HandBackReason
@@ -64,6 +64,9 @@ class Tuning:
     is sent only after `quorum` servers have its event, and a batch waits up to `quorum_seconds` for that. `deadlines`
     says when deliveries are overdue, and `windows` sets retention. Broker announcements older than `sweep_seconds` are
     repeated.
+
+    An idle recorder reports that it is alive every `quiet_seconds`. Daily statistics are rolled up every
+    `condense_seconds`. A broker that failed is not used for at least `broker_rest_seconds`.
     """
 
     claim: ClaimTuning
@@ -76,6 +79,10 @@ class Tuning:
     quorum: int = 1
     quorum_seconds: float = 0.25
     sweep_seconds: float = 15.0
+    quiet_seconds: float = QUIET_SECONDS
+    condense_seconds: float = DAYS_EVERY_SECONDS
+    broker_rest_seconds: float = REST_SECONDS
+    consumer: ConsumerTuning = field(default_factory=ConsumerTuning)
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,7 +146,12 @@ class Dispatcher:
         self._alarm = Alarm(ambient.monotonic, also=announces)
         self._flights = Flights(limit=tuning.concurrency, ahead=tuning.claim.batch)
         self._recorder = Recorder(
-            queue=stores.queue, flights=self._flights, alarm=self._alarm, ambient=ambient, emit=emit
+            queue=stores.queue,
+            flights=self._flights,
+            alarm=self._alarm,
+            ambient=ambient,
+            emit=emit,
+            quiet_seconds=tuning.quiet_seconds,
         )
         self._launcher = Launcher(
             flights=self._flights,
@@ -163,7 +175,9 @@ class Dispatcher:
             ambient=ambient,
             emit=emit,
         )
-        self._mode = Mode(alarm=self._alarm, clock=ambient.monotonic, emit=emit)
+        self._mode = Mode(
+            alarm=self._alarm, clock=ambient.monotonic, emit=emit, shortest_rest=tuning.broker_rest_seconds
+        )
         self._brokered = None if fleet is None or announces is None else self._of_fleet(fleet, announces)
         self._background = self._loops(process)
         self._idle = asyncio.Event()
@@ -281,6 +295,7 @@ class Dispatcher:
             mode=self._mode,
             alarm=self._alarm,
             silence_seconds=self._tuning.sweep_seconds,
+            tuning=self._tuning.consumer,
             ambient=self._ambient,
             emit=self._emit,
         )
@@ -326,6 +341,9 @@ class Dispatcher:
             emit=emit,
         )
         reaper = Reaper(queue=self._stores.queue, alarm=self._alarm, ambient=ambient, emit=emit)
+        condenser = Condenser(
+            days=self._stores.signal_days, ambient=ambient, emit=emit, days_every_seconds=self._tuning.condense_seconds
+        )
         return {
             Loop.RECORDER: self._recorder.run,
             Loop.REAPER: reaper.run,
@@ -334,7 +352,7 @@ class Dispatcher:
             Loop.MAINTAINER: maintainer.run,
             Loop.PRUNER: pruner.run,
             Loop.REPORTER: reporter.run,
-            Loop.CONDENSER: Condenser(days=self._stores.signal_days, ambient=ambient, emit=emit).run,
+            Loop.CONDENSER: condenser.run,
         }
 
 

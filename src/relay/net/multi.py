@@ -19,12 +19,6 @@ import pycurl
 from relay.net.progress import spoil
 
 EVENTS_PER_WAKE_UP = 512
-BUSY_SECONDS = 0.005
-"""Time budget for one wakeup.
-
-epoll is level-triggered, so unserved sockets are reported again. Busy sockets are then served last, so that they cannot
-starve the others.
-"""
 
 TURNS_BETWEEN_LOOKS = 8
 """Number of events on a request's socket between flood checks. Few normal requests have this many."""
@@ -63,12 +57,14 @@ class Wire:
         loop: asyncio.AbstractEventLoop,
         *,
         connections: int,
+        busy_seconds: float,
         clock: Callable[[], float],
         collected: Callable[[list[Finished]], None],
         lively: Callable[[set[int]], None],
         on_fault: OnFault,
     ) -> None:
         self._loop = loop
+        self._busy_seconds = busy_seconds
         self._clock = clock
         self._collected = collected
         self._lively = lively
@@ -146,7 +142,7 @@ class Wire:
         self._epoll.close()
 
     def _pump(self) -> None:
-        until = self._clock() + BUSY_SECONDS
+        until = self._clock() + self._busy_seconds
         ready = self._epoll.poll(0, EVENTS_PER_WAKE_UP)
         self._distrust_idle(ready)
         if self._left_over:

@@ -30,12 +30,8 @@ from relay.net.transfer import Setting, Transfer
 
 Token = TypeVar("Token")
 
-SWEEP_SECONDS = 0.5
 LEAST_SECONDS = 0.05
 """A queued request is not started if it has less than this much time left."""
-
-STALL_SECONDS = 1.0
-"""A sweep this late means that the event loop stalled. Timeouts during a stall are not blamed on the endpoint."""
 
 SILENT = (
     "no data was sent or received for {:g} s; to allow more time, raise RELAY_READ_TIMEOUT_SECS or the "
@@ -88,6 +84,7 @@ class HttpSender(Generic[Token]):
         self._wire = Wire(
             loop,
             connections=self._limits.connections,
+            busy_seconds=self._limits.busy_seconds,
             clock=self._clock,
             collected=self._collected,
             lively=self._look_at_lively,
@@ -343,7 +340,7 @@ class HttpSender(Generic[Token]):
 
     def _is_stalled(self, now: float) -> bool:
         """Return whether the event loop has just resumed after a stall."""
-        return now - self._sweep_due > STALL_SECONDS
+        return now - self._sweep_due > self._limits.stall_seconds
 
     def _cut_short(self, transfer: Transfer[Token], error: ErrorClass, detail: str, now: float) -> None:
         self._end(transfer, transfer.cut_short(error, detail, now))
@@ -387,8 +384,8 @@ class HttpSender(Generic[Token]):
                 self._arm_sweep(self._clock())
 
     def _arm_sweep(self, now: float) -> None:
-        self._sweep_due = now + SWEEP_SECONDS
-        self._sweep_timer = self._loop.call_later(SWEEP_SECONDS, self._sweep)
+        self._sweep_due = now + self._limits.sweep_seconds
+        self._sweep_timer = self._loop.call_later(self._limits.sweep_seconds, self._sweep)
 
     def _excuse(self, now: float) -> None:
         """After a stall, restart each read timeout and exempt the endpoints from blame for other timeouts."""
@@ -397,7 +394,7 @@ class HttpSender(Generic[Token]):
             transfer.moved_at = now
 
     def _sweep_silent(self, now: float) -> None:
-        began_before = now - SWEEP_SECONDS
+        began_before = now - self._limits.sweep_seconds
         slow = [each for each in self._live.values() if (each.on_wire_at or now) < began_before]
         fds = [progress.socket_of(transfer.curl) for transfer in slow]
         shared = progress.shared(fds)

@@ -27,12 +27,6 @@ Token = TypeVar("Token")
 
 SWITCHING_PROTOCOLS = 101
 
-PINNED_SECONDS = 2
-"""How long libcurl caches a pin's addresses, which are set again before every request.
-
-libcurl scans its whole DNS cache after each request, so this is as short as its clock safely allows.
-"""
-
 
 @dataclass(frozen=True, slots=True)
 class Setting:
@@ -263,7 +257,7 @@ class Transfer(Generic[Token]):
             (pycurl.HTTP_CONTENT_DECODING, 0),
             (pycurl.TCP_NODELAY, 1),
             (pycurl.TCP_KEEPALIVE, 1),
-            (pycurl.DNS_CACHE_TIMEOUT, PINNED_SECONDS),
+            (pycurl.DNS_CACHE_TIMEOUT, limits.pinned_seconds),
             (pycurl.MAXAGE_CONN, limits.idle_seconds),
             (pycurl.MAXLIFETIME_CONN, limits.lifetime_seconds),
             # Do not wait for another request's connection to learn whether it supports multiplexing.

@@ -12,7 +12,7 @@ from relay.domain.runtime import Ambient
 from relay.domain.telemetry.events import Listener
 from relay.sandbox.pool import Judge
 from relay.services.publisher import Publisher
-from relay.services.readiness import Readiness
+from relay.services.readiness import CHECK_SECONDS, Readiness
 from relay.services.receipts.batcher import Acking
 from relay.services.receipts.waiting import Waiting
 from relay.services.signals.cache import Looks
@@ -53,7 +53,8 @@ class ServiceDeps:
     """The dependencies of all use cases. Create one instance per process.
 
     `wake` notifies dispatchers that deliveries are due. `is_leaving` is true once the process has been asked to stop,
-    and `is_draining` once it accepts no more work.
+    and `is_draining` once it accepts no more work. `credential_turn_seconds` limits how long a credential change waits
+    for earlier changes in the same process.
     """
 
     endpoints: Endpoints
@@ -85,6 +86,8 @@ class ServiceDeps:
     wake: Callable[[], None]
     is_leaving: Callable[[], bool]
     is_draining: Callable[[], bool]
+    ready_check_seconds: float = CHECK_SECONDS
+    credential_turn_seconds: float = 5.0
 
     @cached_property
     def readiness(self) -> Readiness:
@@ -94,6 +97,7 @@ class ServiceDeps:
             barrier=self.barrier,
             ambient=self.ambient,
             late_seconds=self.ready_late_seconds,
+            check_seconds=self.ready_check_seconds,
         )
 
     @cached_property

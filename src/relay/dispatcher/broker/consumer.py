@@ -18,6 +18,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 from uuid import UUID
 
 from relay.broker import MESSAGE_DELIVERIES, Broker, BrokerUnavailable, Message
@@ -57,6 +58,18 @@ MOST_HELD = 2_000
 
 MOST_ASKED = 500
 """Maximum number of delivery ids in one claim."""
+
+
+@dataclass(frozen=True, slots=True)
+class ConsumerTuning:
+    """The intervals and limits of a consumer. Each is described at the constant that is its default."""
+
+    wait_seconds: float = WAIT_SECONDS
+    reclaim_every_seconds: float = RECLAIM_EVERY_SECONDS
+    reclaim_idle_seconds: float = RECLAIM_IDLE_SECONDS
+    again_seconds: float = AGAIN_SECONDS
+    let_go_seconds: float = LET_GO_SECONDS
+    most_held: int = MOST_HELD
 
 
 class Held:
@@ -130,7 +143,7 @@ class Held:
 class Consumer:
     """One process's broker consumer. After `silence_seconds` without a message, it polls the database."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - all are keyword-only collaborators
         self,
         *,
         broker: Broker,
@@ -139,6 +152,7 @@ class Consumer:
         mode: Mode,
         alarm: Alarm,
         silence_seconds: float,
+        tuning: ConsumerTuning,
         ambient: Ambient,
         emit: Listener,
     ) -> None:
@@ -148,6 +162,7 @@ class Consumer:
         self._mode = mode
         self._alarm = alarm
         self._silence_seconds = silence_seconds
+        self._tuning = tuning
         self._ambient = ambient
         self._emit = emit
         self._held = Held()
@@ -176,7 +191,7 @@ class Consumer:
         messages, deliveries = self._held.give_up()
         try:
             with contextlib.suppress(BrokerUnavailable, TimeoutError):  # They are reclaimed later.
-                async with asyncio.timeout(LET_GO_SECONDS):
+                async with asyncio.timeout(self._tuning.let_go_seconds):
                     if deliveries:
                         await self._broker.announce(batches(deliveries))
                     if messages:
@@ -247,14 +262,14 @@ class Consumer:
         if self._is_scarce and not (self._receiving is not None and self._receiving.done()):
             self._is_scarce, self._heard_at = False, now
             return
-        if now - self._reclaimed_at >= RECLAIM_EVERY_SECONDS:
+        if now - self._reclaimed_at >= self._tuning.reclaim_every_seconds:
             await self._reclaim(now)
         receiving = self._receive()
         await self._await_word(receiving, now)
         if receiving.done():
             messages, self._receiving = receiving.result(), None
             needless = self._held.take(messages)
-            self._held.let_go(MOST_HELD)
+            self._held.let_go(self._tuning.most_held)
             if needless:
                 await self._broker.acknowledge(needless)
             if messages:
@@ -262,10 +277,10 @@ class Consumer:
             self._emit(LoopSucceeded(Loop.CLAIMER))
 
     async def _reclaim(self, now: float) -> None:
-        stalled = await self._broker.reclaim(idle_seconds=RECLAIM_IDLE_SECONDS, count=RECLAIM_MESSAGES)
+        stalled = await self._broker.reclaim(idle_seconds=self._tuning.reclaim_idle_seconds, count=RECLAIM_MESSAGES)
         needless = self._held.take(stalled)
-        is_full = len(self._held) >= MOST_HELD
-        self._held.let_go(MOST_HELD)
+        is_full = len(self._held) >= self._tuning.most_held
+        self._held.let_go(self._tuning.most_held)
         if needless:
             await self._broker.acknowledge(needless)
         if is_full or len(stalled) < RECLAIM_MESSAGES:  # Otherwise the next read reclaims more.
@@ -297,7 +312,7 @@ class Consumer:
         """Return the newly read deliveries, plus the held ones that are due for a retry."""
         asked = self._held.fresh()
         if now >= self._all_again_at:
-            self._all_again_at = now + AGAIN_SECONDS
+            self._all_again_at = now + self._tuning.again_seconds
             asked += [delivery for delivery, _ in self._held.left_over()]
         elif now >= self._again_at():
             lanes = self._flights.lanes
@@ -310,8 +325,8 @@ class Consumer:
         claim = await self._claimer.take(asked)
         done = self._held.settle(asked, dict(claim.left_over))
         # Half a batch counts as saturated, because endpoints with few deliveries leave their share unfilled.
-        self._is_scarce = 2 * len(self._held) >= MOST_HELD and 2 * len(claim.deliveries) >= most
-        self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, AGAIN_SECONDS)
+        self._is_scarce = 2 * len(self._held) >= self._tuning.most_held and 2 * len(claim.deliveries) >= most
+        self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, self._tuning.again_seconds)
         if surplus := self._surplus.of(self._held.left_over(), asked_at):
             # Announce before dropping them. If the announcement fails, they can still be reclaimed.
             await self._broker.announce(batches(surplus))
@@ -348,7 +363,9 @@ class Consumer:
         """Return the read in progress, starting one if needed."""
         if self._receiving is None:
             count = max(1, self._claimer.room // MESSAGE_DELIVERIES)
-            self._receiving = asyncio.ensure_future(self._broker.receive(count=count, wait_seconds=WAIT_SECONDS))
+            self._receiving = asyncio.ensure_future(
+                self._broker.receive(count=count, wait_seconds=self._tuning.wait_seconds)
+            )
         return self._receiving
 
 

@@ -19,7 +19,10 @@ REST_SECONDS, LONGEST_REST_SECONDS, STEADY_SECONDS = 1.0, 60.0, 30.0
 class Mode:
     """One process's delivery mode. The process polls until the broker first responds."""
 
-    def __init__(self, *, alarm: Alarm, clock: Callable[[], float], emit: Listener) -> None:
+    def __init__(
+        self, *, alarm: Alarm, clock: Callable[[], float], emit: Listener, shortest_rest: float = REST_SECONDS
+    ) -> None:
+        self._shortest_rest = shortest_rest
         self._alarm = alarm
         self._clock = clock
         self._emit = emit
@@ -50,7 +53,8 @@ class Mode:
         if self._told is False:
             return
         has_served = self._told is None or self._clock() - self._changed_at >= STEADY_SECONDS
-        self._rest = REST_SECONDS if has_served else min(max(2 * self._rest, REST_SECONDS), LONGEST_REST_SECONDS)
+        shortest = self._shortest_rest
+        self._rest = shortest if has_served else min(max(2 * self._rest, shortest), LONGEST_REST_SECONDS)
         self._change(to=False)
 
     def served(self, loop: Loop) -> None:

@@ -59,6 +59,7 @@ class Publishing:
     sweep_seconds: float
     stands_down: bool = True
     most: int = MOST
+    standing_seconds: float = STANDING_SECONDS
 
 
 class Publisher:
@@ -197,7 +198,7 @@ class Publisher:
     async def _look_for_lost(self) -> None:
         """Make the next round repeat old announcements, or all of them if the broker is empty."""
         now = self._ambient.monotonic()
-        if not self._announced.size or now < self._stood_at + STANDING_SECONDS:
+        if not self._announced.size or now < self._stood_at + self._tuning.standing_seconds:
             return
         standing = await self._broker.standing()
         self._stood_at = now

@@ -110,8 +110,18 @@ class Return:
 class Recorder:
     """The loop that buffers and writes one process's outcomes."""
 
-    def __init__(self, *, queue: Queue, flights: Flights, alarm: Alarm, ambient: Ambient, emit: Listener) -> None:
+    def __init__(
+        self,
+        *,
+        queue: Queue,
+        flights: Flights,
+        alarm: Alarm,
+        ambient: Ambient,
+        emit: Listener,
+        quiet_seconds: float = QUIET_SECONDS,
+    ) -> None:
         self._queue = queue
+        self._quiet_seconds = quiet_seconds
         self._flights = flights
         self._alarm = alarm
         self._ambient = ambient
@@ -141,7 +151,7 @@ class Recorder:
         """Write until canceled. Raises `StoreUnavailable`, which loses no buffered outcomes."""
         while True:
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(QUIET_SECONDS):
+                async with asyncio.timeout(self._quiet_seconds):
                     await self._filled.wait()
             began = self._ambient.monotonic()
             # Write outcomes first, so that an endpoint's hold is stored before its deliveries are released.

@@ -25,9 +25,6 @@ T = TypeVar("T")
 # How often a change is attempted when other processes change credentials first.
 _MAX_ATTEMPTS = 10
 
-# How long a change waits for earlier changes in the same process.
-TURN_SECONDS = 5.0
-
 _BUSY = Problem(ErrorCode.OVERLOADED, "Too many credential changes are in progress. Try again shortly.")
 
 
@@ -35,7 +32,7 @@ async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T
     """Call `change` with the version of the credentials that authorized the caller. Raise `Refused` if it fails."""
     lock = ctx.deps.prover.register.changing
     try:
-        async with asyncio.timeout(TURN_SECONDS):
+        async with asyncio.timeout(ctx.deps.credential_turn_seconds):
             await lock.acquire()
     except TimeoutError:
         raise Refused(_BUSY) from None

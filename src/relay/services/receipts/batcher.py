@@ -30,8 +30,9 @@ _Call = tuple[AckWanted, "asyncio.Future[Ack | None]"]
 class Acking:
     """Batches the acknowledgments of one process."""
 
-    def __init__(self, *, acks: Acks, ambient: Ambient, emit: Listener) -> None:
+    def __init__(self, *, acks: Acks, ambient: Ambient, emit: Listener, max_batch: int = MOST) -> None:
         self._acks = acks
+        self._max_batch = max_batch
         self._ambient = ambient
         self._emit = emit
         self._calls: list[_Call] = []
@@ -52,8 +53,8 @@ class Acking:
         """Write batches until none are left, and pass any error to the affected callers."""
         try:
             while self._calls:
-                group = self._calls[:MOST]
-                del self._calls[:MOST]
+                group = self._calls[: self._max_batch]
+                del self._calls[: self._max_batch]
                 try:
                     taken = await self._taken([wanted for wanted, _ in group])
                 except Exception as fault:  # noqa: BLE001 - The error is raised again in each caller.

@@ -116,6 +116,7 @@ class Database:
         commits: Commits = Commits.HERE,
         within: float | None = None,
         pooled: bool = False,
+        connect_seconds: float = CONNECT_TIMEOUT,
     ) -> Database:
         """Open a pool of up to `size` connections with `name` as their `application_name`.
 
@@ -139,7 +140,7 @@ class Database:
                 min_size=0,  # asyncpg logs a traceback each time it fails to maintain a minimum.
                 max_size=size,
                 connect=dial,
-                timeout=CONNECT_TIMEOUT,
+                timeout=connect_seconds,
                 command_timeout=within,
                 server_settings={"application_name": name} | ({} if pooled else settings),
                 statement_cache_size=0 if pooled else STATEMENTS_KEPT,

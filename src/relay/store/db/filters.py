@@ -64,14 +64,16 @@ def types(pattern: str | None) -> Types:
     return Types(exact=pattern)
 
 
-async def endpoints_of(connection: Connection, tenant: str, consumer: str | None) -> list[UUID] | None:
+async def endpoints_of(
+    connection: Connection, tenant: str, consumer: str | None, *, most: int = MOST_OF_A_NAME
+) -> list[UUID] | None:
     """Return the ids of the tenant's current and removed endpoints with that name, or None if no name is given.
 
     Raise `UnknownConsumer` if there are none.
     """
     if consumer is None:
         return None
-    rows = await connection.fetch(statements.text("endpoints_named"), tenant, consumer, MOST_OF_A_NAME)
+    rows = await connection.fetch(statements.text("endpoints_named"), tenant, consumer, most)
     if not rows:
         raise UnknownConsumer(f"no current or removed endpoint is named {consumer}")
     return [row[0] for row in rows]

@@ -134,8 +134,12 @@ class Picked:
 class DeadLetters:
     """Read access to the dead-letter queue."""
 
-    def __init__(self, database: Database) -> None:
+    def __init__(
+        self, database: Database, *, most_counted: int = MOST_COUNTED, most_of_a_group: int = MOST_COUNTED_OF_A_GROUP
+    ) -> None:
         self._database = database
+        self._most_counted = most_counted
+        self._most_of_a_group = most_of_a_group
 
     async def list(
         self, tenant: str, wanted: DeadLetterFilter, *, before: DeadPlace = DEAD_NEWEST, limit: int
@@ -155,9 +159,14 @@ class DeadLetters:
     async def groups(self, tenant: str, *, after: GroupPlace = FIRST_GROUP, limit: int) -> Grouped:
         """List the tenant's dead letters grouped and ordered by endpoint and reason."""
         async with self._database.snapshot() as connection:
-            unrouted = await connection.fetchrow(statements.text("group_unrouted"), tenant, MOST_COUNTED_OF_A_GROUP)
+            unrouted = await connection.fetchrow(statements.text("group_unrouted"), tenant, self._most_of_a_group)
             rows = await connection.fetch(
-                statements.text("group_dead_letters"), tenant, *after, limit + 1, MOST_COUNTED, MOST_COUNTED_OF_A_GROUP
+                statements.text("group_dead_letters"),
+                tenant,
+                *after,
+                limit + 1,
+                self._most_counted,
+                self._most_of_a_group,
             )
         assert unrouted is not None, "an aggregate returns one row"
         if after == FIRST_GROUP and unrouted["count"]:
@@ -174,6 +183,7 @@ async def pick(
     limit: int,
     after: DeadPlace | None = None,
     redrivable: RuleSet | None = None,
+    windows: tuple[int, ...] = PICK_WINDOWS,
 ) -> Picked:
     """Select up to `limit` matching dead letters after the cursor, oldest first.
 
@@ -189,7 +199,7 @@ async def pick(
         page = _cut([place for place in found if place > (after or first)], limit)
     else:
         stretch = _pick_stretch(connection, tenant, wanted, _pick_of(tenant, wanted, endpoints, redrivable), unrouted)
-        page = await walk(stretch, max(first, after or first), limit, PICK_WINDOWS)
+        page = await walk(stretch, max(first, after or first), limit, windows)
     return Picked(
         deliveries=tuple(place.id for place in page.items if place.id not in unrouted),
         unrouted=tuple(place.id for place in page.items if place.id in unrouted),

@@ -27,7 +27,7 @@ from relay.store.db.database import Connection, Database
 from relay.store.db.filters import DeadLetterFilter, endpoints_of
 from relay.store.dead_letters import idempotency
 from relay.store.dead_letters.idempotency import KeptAnswer, RequestKey
-from relay.store.dead_letters.listing import DeadPlace, Picked, pick
+from relay.store.dead_letters.listing import PICK_WINDOWS, DeadPlace, Picked, pick
 from relay.store.history.receipts import DeliveryView, delivery_view
 
 MOST_FAN_OUT = 20_000
@@ -108,11 +108,30 @@ class _Owed(NamedTuple):
     day: date
 
 
+@dataclass(frozen=True, slots=True)
+class BulkLimits:
+    """Limits on the rows that one bulk call scans and the deliveries that it creates."""
+
+    windows: tuple[int, ...] = PICK_WINDOWS
+    fan_out: int = MOST_FAN_OUT
+
+
+DEFAULT_BULK_LIMITS = BulkLimits()
+
+
 class Redrive:
     """The re-drive and discard operations of one request, scoped to its transaction and tenant."""
 
-    def __init__(self, connection: Connection, tenant: str, entropy: Entropy, author: Author | None = None) -> None:
+    def __init__(
+        self,
+        connection: Connection,
+        tenant: str,
+        entropy: Entropy,
+        author: Author | None = None,
+        limits: BulkLimits = DEFAULT_BULK_LIMITS,
+    ) -> None:
         self._connection = connection
+        self._limits = limits
         self._tenant = tenant
         self._entropy = entropy
         self._author = author
@@ -178,7 +197,15 @@ class Redrive:
         `UnknownConsumer`.
         """
         rules = await self._rules()
-        picked = await pick(self._connection, self._tenant, wanted, limit=limit, after=after, redrivable=rules)
+        picked = await pick(
+            self._connection,
+            self._tenant,
+            wanted,
+            limit=limit,
+            after=after,
+            redrivable=rules,
+            windows=self._limits.windows,
+        )
         if dry_run:
             return Counted(picked.count, picked.next is not None, picked.next)
         counted = await self._redrive_picked(picked, rules, after, wanted.until)
@@ -192,7 +219,9 @@ class Redrive:
 
         A receipt with nothing else outstanding closes as incomplete. Can raise `UnknownConsumer`.
         """
-        picked = await pick(self._connection, self._tenant, wanted, limit=limit, after=after)
+        picked = await pick(
+            self._connection, self._tenant, wanted, limit=limit, after=after, windows=self._limits.windows
+        )
         if dry_run:
             return Counted(picked.count, picked.next is not None, picked.next)
         rows = await self._connection.fetch(
@@ -285,7 +314,7 @@ class Redrive:
         left = False
         for row in held:
             wanted = rules.route(self._tenant, row["type"])
-            if fan_outs and len(made) + len(wanted) > MOST_FAN_OUT:
+            if fan_outs and len(made) + len(wanted) > self._limits.fan_out:
                 left = True
                 break
             made += self._owed(row, wanted)
@@ -336,8 +365,16 @@ class Redrive:
 class Redrives:
     """A runner for re-drive and discard requests."""
 
-    def __init__(self, database: Database, *, entropy: Entropy, key_retention_seconds: float) -> None:
+    def __init__(
+        self,
+        database: Database,
+        *,
+        entropy: Entropy,
+        key_retention_seconds: float,
+        limits: BulkLimits = DEFAULT_BULK_LIMITS,
+    ) -> None:
         self._database = database
+        self._limits = limits
         self._entropy = entropy
         self._key_retention_seconds = key_retention_seconds
 
@@ -358,7 +395,7 @@ class Redrives:
                 kept = await idempotency.claim(connection, tenant, key, self._key_retention_seconds)
                 if kept is not None:
                     return Performed(kept, replayed=True, effect=Effect())
-            redrive = Redrive(connection, tenant, self._entropy, author)
+            redrive = Redrive(connection, tenant, self._entropy, author, self._limits)
             answer = await work(redrive)
             if key is not None:
                 await idempotency.keep(connection, tenant, key, answer)

@@ -37,7 +37,7 @@ class Snapshot:
     mark: UUID | None = None
 
 
-async def snapshot(database: Database, known: Snapshot | None = None) -> Snapshot:
+async def snapshot(database: Database, known: Snapshot | None = None, *, page_size: int = PAGE) -> Snapshot:
     """Return the current rules, updating `known` incrementally if the change log allows it.
 
     Can raise `StoreUnavailable`.
@@ -45,11 +45,11 @@ async def snapshot(database: Database, known: Snapshot | None = None) -> Snapsho
     found = None if known is None else await _changed(database, known)
     while found is None:
         # Applying the changes since the first page makes the paged read consistent.
-        found = await _changed(database, await _whole(database))
+        found = await _changed(database, await _whole(database, page_size))
     return found
 
 
-async def _whole(database: Database) -> Snapshot:
+async def _whole(database: Database, page_size: int) -> Snapshot:
     """Load all rules in pages, with the versions from before the first page. Later pages may be newer."""
     async with database.connection() as connection:
         row = await connection.fetchrow(statements.text("changed_rules"), None, None, None)
@@ -58,10 +58,10 @@ async def _whole(database: Database) -> Snapshot:
     # Intern repeated tenants and patterns. This halves the memory used by a million endpoints.
     tenants: dict[str, str] = {}
     wanted: dict[tuple[str, ...], tuple[str, ...]] = {}
-    after, rows = _FIRST, PAGE
-    while rows == PAGE:
+    after, rows = _FIRST, page_size
+    while rows == page_size:
         async with database.connection() as connection:
-            page = await connection.fetch(statements.text("list_rules"), after, PAGE)
+            page = await connection.fetch(statements.text("list_rules"), after, page_size)
         for endpoint, tenant, name, event_types in page:
             if event_types is None:
                 continue

@@ -92,8 +92,9 @@ class Swept:
 class Retention:
     """The retention steps. All methods can raise `StoreUnavailable`, including `StoreBusy` for lock conflicts."""
 
-    def __init__(self, database: Database) -> None:
+    def __init__(self, database: Database, *, step_seconds: float = STEP_SECONDS) -> None:
         self._database = database
+        self._step_seconds = step_seconds
 
     async def prune_idempotency_keys(self, *, batch: int) -> int:
         """Delete up to `batch` expired ingest idempotency keys and return the count."""
@@ -109,7 +110,7 @@ class Retention:
 
     async def expire_dead_letters(self, days: float, *, batch: int) -> Expired:
         """Discard about `batch` dead letters older than `days`. Receipts with nothing left close as `expired`."""
-        async with self._database.transaction(STEP_SECONDS) as connection:
+        async with self._database.transaction(self._step_seconds) as connection:
             await bound_lock_waits(connection)
             row = await connection.fetchrow(statements.text("expire_dead_letters"), days, batch)
         assert row is not None, "the function returns one row"
@@ -120,7 +121,7 @@ class Retention:
 
         Return None if there is no such day or another process holds the lock.
         """
-        async with self._database.transaction(STEP_SECONDS) as connection:
+        async with self._database.transaction(self._step_seconds) as connection:
             await bound_lock_waits(connection)
             day: date | None = await connection.fetchval(
                 statements.text("drop_oldest_day"), DayTable.ATTEMPTS.value, days
@@ -133,7 +134,7 @@ class Retention:
         Return the number of rows changed or deleted.
         """
         changed = 0
-        async with self._database.transaction(STEP_SECONDS) as connection:
+        async with self._database.transaction(self._step_seconds) as connection:
             await bound_lock_waits(connection)
             for statement in ("let_go_of_endpoint_secrets", "let_go_of_source_secrets", "forget_secrets"):
                 changed += len(await connection.fetch(statements.text(statement), batch, grace_seconds))
@@ -141,7 +142,7 @@ class Retention:
 
     async def days_to_prune(self, days: float) -> list[date]:
         """Return the journal days that ended at least `days` ago and are due for pruning, oldest first."""
-        async with self._database.connection(STEP_SECONDS) as connection:
+        async with self._database.connection(self._step_seconds) as connection:
             return [row["day"] for row in await connection.fetch(statements.text("days_to_prune"), days)]
 
     async def prune_day(self, day: date, days: float) -> PrunedDay:
@@ -159,13 +160,13 @@ class Retention:
 
     async def days_to_sweep(self) -> list[OldDay]:
         """Return the pruned days that have not been fully swept, oldest first."""
-        async with self._database.connection(STEP_SECONDS) as connection:
+        async with self._database.connection(self._step_seconds) as connection:
             return [OldDay(*row) for row in await connection.fetch(statements.text("days_to_sweep"))]
 
     async def sweep(self, old: OldDay, *, after: UUID | None, batch: int) -> Swept:
         """Delete about `batch` receipts and deliveries of pruned events, starting after `after`."""
         first, last = ids.first_of(old.day), ids.last_of(old.day)
-        async with self._database.transaction(STEP_SECONDS) as connection:
+        async with self._database.transaction(self._step_seconds) as connection:
             await bound_lock_waits(connection)
             row = await connection.fetchrow(statements.text("sweep_pruned_day"), old.day, after or first, last, batch)
         if row is None:
@@ -174,12 +175,12 @@ class Retention:
 
     async def mark_swept(self, old: OldDay) -> None:
         """Record that no rows of the day's pruned events remain."""
-        async with self._database.connection(STEP_SECONDS) as connection:
+        async with self._database.connection(self._step_seconds) as connection:
             await connection.execute(statements.text("mark_day_swept"), old.day, old.pruned_at)
 
     async def overdue(self, windows: Windows) -> Overdue:
         """Count the days that retention should have processed at least a day ago."""
-        async with self._database.connection(STEP_SECONDS) as connection:
+        async with self._database.connection(self._step_seconds) as connection:
             row = await connection.fetchrow(
                 statements.text("overdue_days"),
                 float(windows.attempts_days),
@@ -189,5 +190,5 @@ class Retention:
         return Overdue(row["attempts"], row["events"], row["unswept"])
 
     async def _remove(self, statement: str, batch: int) -> int:
-        async with self._database.connection(STEP_SECONDS) as connection:
+        async with self._database.connection(self._step_seconds) as connection:
             return len(await connection.fetch(statements.text(statement), batch))

@@ -34,8 +34,8 @@ NAME = "relay gateway barrier"
 LONGEST_SECONDS = 5.0
 """Time limit for one barrier."""
 
-FORGOTTEN_SECONDS = 2 * LONGEST_SECONDS
-"""A barrier older than this was left behind by a killed process."""
+FORGOTTEN_FACTOR = 2
+"""A barrier that is this many times older than its time limit belongs to a process that was killed."""
 
 WATCH_SECONDS = 0.1
 """How long to poll the standbys before sending a barrier."""
@@ -84,8 +84,20 @@ class Barrier:
     `quorum` counts servers including the primary, so a quorum of 1 never waits. `seconds` is each caller's timeout.
     """
 
-    def __init__(self, database: Database, *, quorum: int, seconds: float, ambient: Ambient, emit: Listener) -> None:
+    def __init__(
+        self,
+        database: Database,
+        *,
+        quorum: int,
+        seconds: float,
+        ambient: Ambient,
+        emit: Listener,
+        longest_seconds: float = LONGEST_SECONDS,
+        watch_seconds: float = WATCH_SECONDS,
+    ) -> None:
         self._database = database
+        self._longest_seconds = longest_seconds
+        self._watch_seconds = watch_seconds
         self._quorum = quorum
         self._seconds = seconds
         self._ambient = ambient
@@ -152,7 +164,7 @@ class Barrier:
             waiters, self._waiting = self._waiting, []
             self._called.clear()
             try:
-                async with asyncio.timeout(LONGEST_SECONDS):
+                async with asyncio.timeout(self._longest_seconds):
                     sight = await self._ask(probing=self.missing is not None or any(each.now for each in waiters))
                 await self._learn(sight, waiters)
             except TimeoutError:
@@ -187,7 +199,11 @@ class Barrier:
         sight = await look(connection, awaits=True)
         while not sight.replaces_barrier(self._quorum):
             watched = self._ambient.monotonic() - began
-            if watched > WATCH_SECONDS or sight.streaming < self.standbys_needed or sight.shortcoming(self._quorum):
+            if (
+                watched > self._watch_seconds
+                or sight.streaming < self.standbys_needed
+                or sight.shortcoming(self._quorum)
+            ):
                 return None
             await self._ambient.sleep(max(FIRST_LOOK_SECONDS, watched / 4))
             sight = await look(connection, sight.log_to, awaits=True)
@@ -246,7 +262,9 @@ class Barrier:
             return
         try:
             async with self._database.connection() as connection:
-                await connection.execute(statements.text("end_barriers"), NAME, process, FORGOTTEN_SECONDS)
+                await connection.execute(
+                    statements.text("end_barriers"), NAME, process, FORGOTTEN_FACTOR * self._longest_seconds
+                )
         except StoreUnavailable as fault:
             logger.warning("barrier_may_wait", extra={"fields": {"detail": str(fault)}})
 
