@@ -1,9 +1,8 @@
-"""The demonstration of `relay up --demo`: one event on its whole way, as a person can watch it.
+"""The demo of `relay up --demo`: send one event and show its progress.
 
-Owns the demonstration's endpoint, its event and the showing. It goes through the HTTP API like anybody else, as whoever
-the key in `RELAY_API_KEY` is. An endpoint that is there from an earlier run gets a new secret, since nobody shows the
-old one again and the receiver may have lost it. Invariant: whatever goes wrong with it is told, and nothing that runs
-stops for it.
+The demo is an ordinary API client that uses `RELAY_API_KEY`. If its endpoint exists from an earlier run, the secret is
+rotated, because the old one cannot be retrieved and the receiver may have lost it. A failed demo is reported and does
+not stop Relay.
 """
 
 from __future__ import annotations
@@ -29,13 +28,13 @@ EVENT_TYPE = "demo.hello"
 PAYLOAD = {"type": EVENT_TYPE, "message": "Hello from Relay"}
 
 LIMIT_SECONDS = 30.0
-"""How long the receipt may take; it takes a few milliseconds."""
+"""Maximum wait for the receipt to close. It normally takes a few milliseconds."""
 
 PAUSE_SECONDS = 0.02
 
 
 class Demonstration:
-    """One demonstration. It blocks; setting `stopped`, from another thread, ends it within a call's time."""
+    """A blocking run of the demo. Setting `stopped` from another thread ends it after the current request."""
 
     def __init__(self, site: Site, settings: Settings, streams: Streams, stopped: threading.Event) -> None:
         self._site = site
@@ -44,7 +43,7 @@ class Demonstration:
         self._stopped = stopped
 
     def run(self) -> None:
-        """Show it."""
+        """Send the event and print its progress."""
         try:
             with connect(self._settings) as relay:
                 self._subscribe(relay)
@@ -57,7 +56,7 @@ class Demonstration:
             self._conclude(receipt)
 
     def _subscribe(self, relay: Client) -> None:
-        """Have the receiver's verifying endpoint get the event, and the receiver know its secret."""
+        """Subscribe the receiver's signature-verifying endpoint and give the receiver its secret."""
         url = f"{self._site.receiver}/verify/{NAME}"
         known = next((each for each in relay.pages("/v1/endpoints") if each["name"] == NAME), None)
         if known is None:
@@ -72,7 +71,7 @@ class Demonstration:
             Client(http).send("POST", f"{self._site.receiver}/secret/{NAME}", content=secret.encode(), headers={})
 
     def _follow(self, relay: Client, receipt_id: str) -> dict[str, Any]:
-        """Show each line of the receipt's story as it comes; answers the receipt at the end."""
+        """Print timeline entries as they appear, and return the final receipt."""
         if not self._streams.json:
             self._streams.line(f"Sent {json.dumps(PAYLOAD)}: {receipt_id}")
         deadline = time.monotonic() + LIMIT_SECONDS
@@ -90,7 +89,7 @@ class Demonstration:
         if self._streams.json:
             self._streams.record({"demonstration": None, "fault": why})
         else:
-            self._streams.note(f"the demonstration failed: {why}")
+            self._streams.note(f"The demo failed: {why}")
 
     def _conclude(self, receipt: dict[str, Any]) -> None:
         if self._streams.json:
@@ -99,15 +98,15 @@ class Demonstration:
             show(self._streams, headline(receipt))
         if receipt["state"] != "closed":
             self._streams.note(
-                f"the demonstration's receipt is still open: relay receipt {receipt['receipt_id']} --watch"
+                (f"The demo's receipt is still open. Follow it with: relay receipt {receipt['receipt_id']} --watch")
             )
 
 
 def tell_of_key(streams: Streams) -> None:
-    """Say, in a line, that there is none because a key is needed, and how to have one."""
+    """Report that the demo was skipped because it needs an API key."""
     why = (
-        "no demonstration without a key, since this Relay has some: export RELAY_API_KEY=… and start again"
-        " (`relay keys create --local` makes an admin key)"
+        "Skipped the demo because this Relay requires an API key. Create one with `relay keys create "
+        "--local`, export RELAY_API_KEY=… and restart."
     )
     if streams.json:
         streams.record({"demonstration": None, "fault": why})

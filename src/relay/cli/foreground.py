@@ -1,7 +1,6 @@
-"""Running a service in the foreground until a person or a supervisor stops it.
+"""Run a service in the foreground until it receives a signal, then exit with 0.
 
-Owns the event loop of a parent process and the translation of what can keep it from running. Invariant: a service that
-was stopped by a signal ends with exit code 0.
+This module runs the parent process's event loop and converts startup errors to `CommandFailed`.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ from relay.settings import LogLevel, Settings, SettingsError
 
 
 def run(body: Callable[[asyncio.Event], Coroutine[None, None, None]]) -> None:
-    """Run a body until a signal ends it. Raises `CommandFailed`."""
+    """Run `body` until a signal stops it. Raise `CommandFailed` if it cannot run."""
     leave_first_place()
     try:
         asyncio.run(until_interrupted(body))
@@ -35,7 +34,7 @@ def run(body: Callable[[asyncio.Event], Coroutine[None, None, None]]) -> None:
 
 
 def prepare_log(settings: Settings) -> None:
-    """Have everything that this process logs come out in one form, without a line for each call that it makes."""
+    """Configure this process's log format, and silence httpx's per-request logs unless the level is debug."""
     configure(settings.log_format, settings.log_level)
     catch_uncaught()
     if settings.log_level is not LogLevel.DEBUG:
@@ -43,17 +42,17 @@ def prepare_log(settings: Settings) -> None:
 
 
 def notice(text: str) -> None:
-    """Log what a person should know of a service."""
+    """Log a warning for the operator."""
     logging.getLogger("relay").warning("notice", extra={"fields": {"detail": text}})
 
 
 def for_workers(command_line: Mapping[str, str]) -> dict[str, str]:
-    """The environment of the workers: this one, with what the command line decided."""
+    """Return this process's environment with the command-line overrides applied."""
     return {**os.environ, **command_line}
 
 
 def serve(role: Role, streams: Streams, workers: int | None) -> None:
-    """Run a gateway or a dispatcher, whose workers are `workers`, or as many as the environment says."""
+    """Run a gateway or dispatcher. `workers` overrides RELAY_WORKERS."""
     command_line = {} if workers is None else {"RELAY_WORKERS": str(workers)}
     settings = read_settings(command_line=command_line)
     prepare_log(settings)
@@ -62,7 +61,7 @@ def serve(role: Role, streams: Streams, workers: int | None) -> None:
         if streams.json:
             streams.record({"running": role, "url": url, "workers": settings.workers})
         else:
-            streams.line(f"{role} at {url}, {settings.workers} worker(s); Ctrl-C stops it")
+            streams.line(f"Running {role} at {url} with {settings.workers} worker(s). Press Ctrl-C to stop.")
 
     run(
         lambda hurry: run_service(

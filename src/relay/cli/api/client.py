@@ -1,9 +1,8 @@
-"""Calls to Relay's HTTP API, for the commands that are clients.
+"""Call Relay's HTTP API, page through lists, and turn failures into readable errors.
 
-Owns the connection, the walk over the pages of a list, and the words for what can go wrong with a call. A proxy of the
-environment is used for a Relay elsewhere and never for one on this machine, where it would send the event, or the key,
-on a detour. The authorities in SSL_CERT_FILE and SSL_CERT_DIR are believed for both. Redirects are not followed: the
-key is for the address that was given. Invariant: a call ends within its timeout, as an answer or as `CommandFailed`.
+Proxy environment variables apply to a remote Relay but never to a loopback address, where a proxy would needlessly see
+the event or the API key. SSL_CERT_FILE and SSL_CERT_DIR apply to both. Redirects are not followed, so the API key goes
+only to the configured address. Every call returns or raises `CommandFailed` within its timeout.
 """
 
 from __future__ import annotations
@@ -25,31 +24,31 @@ from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.settings import Settings
 
 TIMEOUT = httpx.Timeout(30.0, connect=5.0)
-"""Seconds for each step of a call: writing, and waiting for the next bytes."""
+"""Timeout in seconds for each write and each read."""
 
 PAGE = 100
 
 _OTHER_NAMES = frozenset({62, 64})
 _OTHER_TIMES = frozenset({9, 10})
-"""Of OpenSSL's codes of verification: another host name or address; not yet valid, or no longer."""
+"""OpenSSL verification codes for a hostname or IP mismatch, and for a certificate that is expired or not yet valid."""
 
 EVERYTHING: Mapping[str, str | None] = MappingProxyType({})
 
 
-_OVER_TLS = "look at its log; if it speaks TLS, RELAY_URL begins with https://"
-"""A server that waits for TLS ends a connection on which something else comes."""
+_OVER_TLS = "Check its logs. If it serves TLS, start RELAY_URL with https://."
+"""A TLS server closes the connection when it receives plain HTTP."""
 
 
 class Unanswered(CommandFailed):
-    """No answer came; what was asked for may have been done."""
+    """No response arrived. The request may or may not have taken effect."""
 
 
 class NotReached(Unanswered):
-    """There was no connection, so nothing was done."""
+    """The connection failed, so the request had no effect."""
 
 
 class Refused(CommandFailed):
-    """Relay answered that it will not, with this status."""
+    """Relay returned an error status."""
 
     def __init__(self, text: str, status: int, problem: Mapping[str, Any] | None = None) -> None:
         super().__init__(text)
@@ -57,20 +56,20 @@ class Refused(CommandFailed):
         self.problem = problem
 
     def reworded(self, text: str) -> Refused:
-        """The same refusal in other words."""
+        """Return a copy of this error with a different message."""
         return Refused(text, self.status, self.problem)
 
 
 class Client:
-    """Calls to one Relay."""
+    """A client for one Relay server."""
 
     def __init__(self, http: httpx.Client) -> None:
         self._http = http
 
-    def call(self, method: str, path: str, *, body: object = None, key: str | None = None) -> Any:  # noqa: ANN401 - JSON
-        """Send a JSON body, or none; answers the JSON of a 2xx, None for one without a body. Raises `CommandFailed`.
+    def call(self, method: str, path: str, *, body: object = None, key: str | None = None) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
+        """Send an optional JSON body and return the JSON response, or None if it is empty. Raise `CommandFailed`.
 
-        `key` names the request: under the same one it is carried out once, however often it is sent.
+        `key` is the idempotency key: requests that share it take effect only once.
         """
         content = b"" if body is None else json.dumps(body).encode()
         headers = {} if body is None else {"content-type": "application/json"}
@@ -80,18 +79,18 @@ class Client:
         return _document(response) if response.content else None
 
     def send(self, method: str, path: str, *, content: bytes, headers: Mapping[str, str]) -> httpx.Response:
-        """Send these bytes; answers a 2xx. Raises `CommandFailed` with what the problem document says."""
+        """Send raw bytes and return the 2xx response. Raise `CommandFailed` otherwise."""
         try:
             response = self._http.request(method, path, content=content, headers=dict(headers))
         except (httpx.ConnectError, httpx.ConnectTimeout) as fault:
             if isinstance(cause := _innermost(fault), ssl.SSLCertVerificationError):
                 raise NotReached(_distrust(self._where, cause)) from fault
-            raise NotReached(f"{self._where} cannot be reached ({_cause(fault)}): {self._remedy}") from fault
+            raise NotReached(f"Cannot connect to {self._where} ({_cause(fault)}). {self._remedy}") from fault
         except httpx.TimeoutException as fault:
-            raise Unanswered(f"{self._where} did not answer in time: look at its /readyz and its log") from fault
+            raise Unanswered(f"{self._where} timed out. Check its /readyz and its logs.") from fault
         except httpx.HTTPError as fault:
             remedy = _OVER_TLS if str(self._http.base_url).startswith("http:") else self._remedy
-            raise Unanswered(f"{self._where} did not answer ({_cause(fault)}): {remedy}") from fault
+            raise Unanswered(f"{self._where} did not respond ({_cause(fault)}). {remedy}") from fault
         if response.is_success:
             return response
         problem = _problem(response)
@@ -100,7 +99,7 @@ class Client:
     def pages(
         self, path: str, query: Mapping[str, str | None] = EVERYTHING, *, size: int = PAGE
     ) -> Iterator[dict[str, Any]]:
-        """Every item of a list, page after page; a page may be empty and yet not be the last."""
+        """Yield every item of a paginated list. An empty page is not necessarily the last one."""
         asked = {name: value for name, value in query.items() if value is not None}
         asked["limit"] = str(min(size, PAGE))
         while True:
@@ -117,18 +116,18 @@ class Client:
     @property
     def _remedy(self) -> str:
         if is_this_machine(str(self._http.base_url)):
-            return "start it with `relay up`, or set RELAY_URL"
-        return "check RELAY_URL and that it runs"
+            return "Start it with `relay up`, or set RELAY_URL."
+        return "Check that RELAY_URL is correct and the server is running."
 
 
 @contextmanager
 def connect(settings: Settings, timeout: httpx.Timeout | float = TIMEOUT) -> Iterator[Client]:
-    """A client of the Relay at `RELAY_URL`, with the key in `RELAY_API_KEY`. Raises `CommandFailed`."""
+    """Open a client for `RELAY_URL` that authenticates with `RELAY_API_KEY`. Raise `CommandFailed`."""
     headers = {"user-agent": f"relay-cli/{__version__}", "accept": "application/json"}
     if settings.api_key is not None:
         key = settings.api_key.expose()
         if not (key.isascii() and key.isprintable()):
-            raise CommandFailed("RELAY_API_KEY holds characters that no key has: copy it anew", WRONG_USAGE)
+            raise CommandFailed("RELAY_API_KEY contains invalid characters. Copy the key again.", WRONG_USAGE)
         headers["authorization"] = f"Bearer {key}"
     with httpx.Client(
         base_url=settings.url,
@@ -142,7 +141,7 @@ def connect(settings: Settings, timeout: httpx.Timeout | float = TIMEOUT) -> Ite
 
 
 def is_this_machine(url: str) -> bool:
-    """Whether the url leads to this machine, without asking anybody."""
+    """Return whether the URL points to this machine, without a DNS lookup."""
     host = urlsplit(url).hostname or ""
     try:
         return ip_address(host).is_loopback
@@ -151,9 +150,9 @@ def is_this_machine(url: str) -> bool:
 
 
 def trusted(url: str) -> ssl.SSLContext | bool:
-    """Whom to believe a certificate: the authorities that the environment names, or else the usual ones.
+    """Return httpx's `verify` argument: the certificate authorities named in the environment, or the default ones.
 
-    Raises `CommandFailed` if they cannot be read.
+    Raise `CommandFailed` if they cannot be read.
     """
     file, folder = os.environ.get("SSL_CERT_FILE"), os.environ.get("SSL_CERT_DIR")
     if not (file or folder) or urlsplit(url).scheme != "https":
@@ -163,24 +162,21 @@ def trusted(url: str) -> ssl.SSLContext | bool:
     except OSError as fault:
         where = "SSL_CERT_FILE" if file else "SSL_CERT_DIR"
         why = fault.strerror or type(fault).__name__
-        raise CommandFailed(
-            f"{where} cannot be read ({why}): name a file of certificates in PEM", WRONG_USAGE
-        ) from fault
+        raise CommandFailed(f"Cannot read {where} ({why}). Set it to a PEM certificate file.", WRONG_USAGE) from fault
 
 
 def _distrust(where: str, fault: ssl.SSLCertVerificationError) -> str:
-    """What to do about a certificate that is not believed."""
     if fault.verify_code in _OTHER_NAMES:
-        remedy = "set RELAY_URL to a name that it has"
+        remedy = "Set RELAY_URL to a hostname that the certificate covers."
     elif fault.verify_code in _OTHER_TIMES:
-        remedy = "renew it there, or set the clock here"
+        remedy = "Renew the certificate, or correct this machine's clock."
     else:
-        remedy = "set SSL_CERT_FILE to a file with the certificate of its authority, in PEM"
-    return f"{where} shows a certificate that is not believed ({fault.verify_message.rstrip('.')}): {remedy}"
+        remedy = "Set SSL_CERT_FILE to a PEM file that contains its certificate authority."
+    return f"{where} presented an untrusted certificate ({fault.verify_message.rstrip('.')}). {remedy}"
 
 
 def _cause(fault: httpx.HTTPError) -> str:
-    """The innermost reason: the outer ones repeat that the connection failed."""
+    """Describe the root cause. The outer exceptions only repeat that the connection failed."""
     cause = _innermost(fault)
     words = (cause.strerror if isinstance(cause, OSError) else None) or str(cause) or type(cause).__name__
     return " ".join(words.split())
@@ -192,20 +188,25 @@ def _innermost(fault: BaseException) -> BaseException:
     return fault
 
 
-def _document(response: httpx.Response) -> Any:  # noqa: ANN401 - JSON is what it is
+def _document(response: httpx.Response) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
     try:
         return response.json()
     except ValueError as fault:
         kind = response.headers.get("content-type", "no content type")
         raise CommandFailed(
-            f"{response.request.url} answered {response.status_code} with {kind}, not with JSON: is RELAY_URL a Relay?"
+            (
+                f"{response.request.url} returned {response.status_code} with {kind} instead of JSON. Check that "
+                "RELAY_URL points to Relay."
+            )
         ) from fault
 
 
 def _refusal(response: httpx.Response, problem: dict[str, Any] | None, where: str) -> str:
-    """What a refused call says, from its problem document."""
+    """Build a message from the response's problem document."""
     if problem is None:
-        return f"{where} answered {response.status_code} {response.reason_phrase}: is RELAY_URL a Relay?"
+        return (
+            f"{where} returned {response.status_code} {response.reason_phrase}. Check that RELAY_URL points to Relay."
+        )
     reason = problem.get("reason")
     code = f"{problem['code']}: {reason}" if isinstance(reason, str) else problem["code"]
     text = f"{problem.get('detail') or problem.get('title')} ({code})"
@@ -214,16 +215,16 @@ def _refusal(response: httpx.Response, problem: dict[str, Any] | None, where: st
         further = errors[1:] if str(errors[0].get("detail")) in text else errors
         text += ": " + "; ".join(map(_named, further))
     if response.status_code == 401:
-        text += "; set RELAY_API_KEY to a valid key"
+        text += ". Set RELAY_API_KEY to a valid key."
     if problem.get("scope") == "operator":
         text += (
-            "; whoever reaches the database makes a key that has it: `relay keys create ops --local --scope operator`"
+            ". With database access, you can create an operator key: `relay keys create ops --local --scope operator`"
         )
     return text
 
 
 def _named(error: Mapping[str, Any]) -> str:
-    """A fault with the place that it is at, which for the whole has no words."""
+    """Prefix the error with its JSON Pointer, unless it concerns the whole body."""
     where = error.get("pointer")
     return f"{where}: {error.get('detail')}" if where else str(error.get("detail"))
 

@@ -1,6 +1,6 @@
-"""What Relay refuses in a body, in the words of a command line.
+"""Replace JSON Pointers in API errors with the command-line options that the user typed.
 
-Owns the exchange of JSON Pointers for what a person has written. Invariant: a pointer that stands for no option stays.
+A pointer that has no matching option is left unchanged.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ OF_SENDERS: Mapping[str, str] = MappingProxyType(
         "id": "--id",
     }
 )
-"""The members of the bodies that make keys, sources and tenants, and the options that stand for them."""
+"""The option for each request field of keys, sources and tenants."""
 
 
 @contextmanager
 def in_words_of(options: Mapping[str, str]) -> Iterator[None]:
-    """What Relay refuses inside the block is told by the names of the options that stand for a body's members."""
+    """Rewrite API errors raised in the block so that they name options instead of request fields."""
     pointer = re.compile(rf"(?<![\w/])/({'|'.join(options)})\b(?:/([\w-]+))?")
 
     def option(found: re.Match[str]) -> str:

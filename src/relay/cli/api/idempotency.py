@@ -1,8 +1,4 @@
-"""Requests that carry a name of their own, so that repeating one is safe.
-
-Owns the names and when a request is repeated. Invariant: a request that was carried out once is not carried out again
-because its answer got lost.
-"""
+"""Retry POST requests under one idempotency key, so that a lost response never causes a duplicate change."""
 
 from __future__ import annotations
 
@@ -14,15 +10,14 @@ from relay.cli.api.client import Client, NotReached, Refused, Unanswered
 from relay.cli.errors import CommandFailed
 
 PAUSES_SECONDS = (0.5, 1.0, 2.0, 4.0)
-"""Before each repetition."""
 
 _COMES_BACK = frozenset({502, 503, 504})
 
 
-def call_once(relay: Client, path: str, body: object) -> Any:  # noqa: ANN401 - JSON is what it is
-    """POST under a new name, again under the same one while no answer comes. Raises `CommandFailed`.
+def call_once(relay: Client, path: str, body: object) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
+    """POST with a new idempotency key, and retry transient failures with the same key. Raise `CommandFailed`.
 
-    A Relay that is not there to begin with is told at once.
+    If the first attempt cannot connect, fail immediately.
     """
     key = f"relay-cli-{uuid4().hex}"
     for number, pause in enumerate(PAUSES_SECONDS):

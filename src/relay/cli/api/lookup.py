@@ -1,7 +1,6 @@
-"""What a command is given the id or the name of.
+"""Find an API resource by its ID or name.
 
-Owns finding it in a list of the API. Invariant: an id leads to what has that id, whatever else is called so; and a name
-that several have leads to none of them.
+An ID takes precedence over a name. A name that several resources share is an error.
 """
 
 from __future__ import annotations
@@ -13,13 +12,13 @@ from relay.cli.errors import CommandFailed
 
 
 def find(relay: Client, path: str, kind: str, wanted: str) -> str:
-    """The id of what has that id, or else that name, in a list. Raises `CommandFailed`."""
+    """Return the ID of the resource with this ID or name. Raise `CommandFailed`."""
     found: str = find_whole(relay, path, kind, wanted)["id"]
     return found
 
 
 def find_whole(relay: Client, path: str, kind: str, wanted: str) -> dict[str, Any]:
-    """What has that id, or else that name, as the list has it. Raises `CommandFailed`."""
+    """Return the list item with this ID or name. Raise `CommandFailed`."""
     called = []
     for each in relay.pages(path):
         if each["id"] == wanted:
@@ -28,7 +27,7 @@ def find_whole(relay: Client, path: str, kind: str, wanted: str) -> dict[str, An
             called.append(each)
     if len(called) > 1:
         named = ", ".join(each["id"] for each in called)
-        raise CommandFailed(f"{len(called)} {kind}s are called {wanted!r}: name one by its id: {named}")
+        raise CommandFailed(f"{len(called)} {kind}s are named {wanted!r}. Use one of their IDs: {named}")
     if not called:
-        raise CommandFailed(f"no {kind} is called {wanted!r}: `relay {kind}s list` shows them")
+        raise CommandFailed(f"No {kind} is named {wanted!r}. Run `relay {kind}s list` to see them.")
     return called[0]

@@ -1,7 +1,6 @@
-"""What processes serve at `/metrics`, fetched once from each, side by side.
+"""Scrape `/metrics` from several processes concurrently.
 
-Owns the calls. Invariants: all of them end within the time of one, however slowly another side speaks; no more is read
-than metrics can be; no key is sent, since metrics need none.
+A scrape is bounded in time and size, however slowly a process responds. No API key is sent, because metrics need none.
 """
 
 from __future__ import annotations
@@ -18,24 +17,24 @@ from relay.cli.api.client import is_this_machine, trusted
 from relay.observability.metrics.parser import NotMetrics, Reading, read
 
 STEP_SECONDS, WHOLE_SECONDS = 2.0, 5.0
-"""For each step of a call, and for all of them."""
+"""Timeouts for each network operation and for a whole scrape."""
 
 MOST_BYTES = 32 * 1024 * 1024
 
 
 class Away(Exception):
-    """It says nothing; the text is the cause alone."""
+    """A scrape failed. The message is only the cause, for use inside a longer sentence."""
 
 
 class Scraper:
-    """Calls to the processes at these addresses."""
+    """A client for the metrics of a fixed set of processes."""
 
     def __init__(self, clients: Mapping[str, httpx.Client], threads: ThreadPoolExecutor) -> None:
         self._clients = clients
         self._threads = threads
 
     def look(self) -> dict[str, tuple[float, Reading] | Away]:
-        """What each says now, with the moment of its answer (monotonic seconds), or why it says nothing."""
+        """Return, for each URL, the monotonic time of the response and its metrics, or the error."""
         return dict(zip(self._clients, self._threads.map(_answer, self._clients.values()), strict=True))
 
 
@@ -46,9 +45,9 @@ def _answer(client: httpx.Client) -> tuple[float, Reading] | Away:
     except Away as away:
         return away
     except NotMetrics:
-        return Away("what it answers is no metrics: is it a Relay?")
+        return Away("the response does not contain Relay metrics")
     except httpx.TimeoutException:
-        return Away("it did not answer in time")
+        return Away("the request timed out")
     except httpx.HTTPError as fault:
         return Away(" ".join(str(fault).split()) or type(fault).__name__)
 
@@ -58,17 +57,17 @@ def _fetch(client: httpx.Client) -> str:
     body = bytearray()
     with client.stream("GET", "/metrics", headers={"accept": "text/plain"}) as response:
         if response.status_code != httpx.codes.OK:
-            raise Away(f"it answered {response.status_code}")
+            raise Away(f"it returned {response.status_code}")
         for piece in response.iter_bytes():
             body += piece
             if time.monotonic() > deadline or len(body) > MOST_BYTES:
-                raise Away("its answer does not come to an end")
+                raise Away("the response is too large or too slow")
     return body.decode(errors="replace")
 
 
 @contextmanager
 def scraper(urls: Sequence[str]) -> Iterator[Scraper]:
-    """Connections to these addresses (at least one), each the base of a `/metrics`. Raises `CommandFailed`."""
+    """Open a scraper for one or more base URLs. Raise `CommandFailed`."""
     with ThreadPoolExecutor(len(urls)) as threads, ExitStack() as stack:
         yield Scraper({url: stack.enter_context(_client(url)) for url in urls}, threads)
 

@@ -1,7 +1,4 @@
-"""Whether a secret may be rotated while the one before still counts.
-
-Owns the question. Invariant: no secret ends before its time unless somebody said so.
-"""
+"""Ask for confirmation before a rotation expires the previous secret early."""
 
 from __future__ import annotations
 
@@ -14,13 +11,15 @@ from relay.cli.input.stdin import agrees, has_somebody
 
 
 def check_overlap(rotated: Mapping[str, Any], does: str) -> None:
-    """Raises `CommandFailed` if an older secret of an endpoint or a source still does what it `does`, and nobody says
-    that it may end now."""
+    """Raise `CommandFailed` if the previous secret is still valid and the user does not agree to expire it now.
+
+    `verb` completes the phrase "the previous secret ... until".
+    """
     until = rotated["previous_secret_expires_at"]
     if until is None or datetime.fromisoformat(until) <= datetime.now(UTC):
         return
-    ends = f"the secret before this one {does} until {until}, and would end now"
+    ends = f"the previous secret {does} until {until}, and rotating again would expire it now"
     if not has_somebody():
-        raise CommandFailed(f"{ends}: wait until then, or add --force")
+        raise CommandFailed(f"Cannot rotate: {ends}. Wait until then, or add --force.")
     if not agrees(f"{ends[0].upper()}{ends[1:]}. Rotate again?"):
-        raise CommandFailed("nothing is rotated")
+        raise CommandFailed("Canceled. The secret was not rotated.")

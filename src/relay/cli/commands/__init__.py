@@ -1,4 +1,4 @@
-"""One module for each command, loaded when it is called and not before.
+"""One module per command, imported only when the command runs.
 
-Owns the arguments and the words. Invariant: each command's help ends with an example that works as it stands.
+Each command's help ends with an example that works as written.
 """

@@ -1,7 +1,4 @@
-"""`relay audit`: who changed what, and who sent again or gave up what.
-
-Owns the arguments and the table. Invariant: what is shown is what was entered; nothing here adds to it or hides any.
-"""
+"""`relay audit`: list audit log entries."""
 
 from __future__ import annotations
 
@@ -23,19 +20,20 @@ PATH = "/v1/audit"
 @click.command(
     "audit", epilog=example("relay audit --since 2h", "relay audit --actor key:ops --action endpoint.change")
 )
-@click.option("--actor", metavar="WHO", help="What this credential asked for: key:ops, source:billing, anonymous.")
-@click.option("--action", type=click.Choice([action.value for action in AuditAction]), help="What was done.")
-@click.option("--subject", metavar="ID", help="What was done to the thing of this id.")
-@click.option("--since", type=INSTANT, metavar="WHEN", help=f"Done at {WHEN}, or later.")
-@click.option("--until", type=INSTANT, metavar="WHEN", help="Done before then.")
-@click.option("--tenant", metavar="ID", help="With an operator's key: of this tenant, or of all tenants ('*').")
+@click.option("--actor", metavar="WHO", help="Filter by actor, such as key:ops, source:billing or anonymous.")
+@click.option("--action", type=click.Choice([action.value for action in AuditAction]), help="Filter by action.")
+@click.option("--subject", metavar="ID", help="Filter by the ID of the affected resource.")
+@click.option("--since", type=INSTANT, metavar="WHEN", help=f"Only entries at or after this time: {WHEN}.")
+@click.option("--until", type=INSTANT, metavar="WHEN", help="Only entries before this time.")
+@click.option("--tenant", metavar="ID", help="Tenant to list, or '*' for all. Requires an operator key.")
 @length_options
 @json_option
 @click.pass_obj
 def command(streams: Streams, /, limit: int | None, **filters: str | None) -> None:
-    """List who changed an endpoint, a key, a source, a tenant or a schema, and who sent again or gave up what.
+    """List audit log entries, newest first.
 
-    The newest comes first. It takes a key with the scope admin.
+    The log records changes to endpoints, keys, sources, tenants and schemas, as well as re-drives and discards.
+    Requires a key with the admin scope.
     """
     with connect(read_settings()) as relay:
         entries = listed(relay, PATH, filters, limit, streams)
@@ -43,18 +41,18 @@ def command(streams: Streams, /, limit: int | None, **filters: str | None) -> No
         streams.document(entries)
         return
     if not entries:
-        streams.line("no such entries" if any(filters.values()) else "nothing was changed yet")
+        streams.line("No matching entries." if any(filters.values()) else "The audit log is empty.")
         return
-    columns = ("at", "tenant", "actor", "action", "subject", "name", "what")
+    columns = ("at", "tenant", "actor", "action", "subject", "name", "details")
     rows = [(*(entry[name] for name in columns[:6]), _what(entry)) for entry in entries]
     optional = () if filters["tenant"] else ("tenant",)
     if not filters["tenant"]:
         rows = [(row[0], None, *row[2:]) for row in rows]
-    show(streams, table(columns, rows, prose=("what",), optional=(*optional, "subject", "name", "what")))
+    show(streams, table(columns, rows, prose=("details",), optional=(*optional, "subject", "name", "details")))
 
 
 def _what(entry: dict[str, Any]) -> str:
-    """What was changed, and from what to what, as far as that was kept."""
+    """Describe the changed fields, with their old and new values where those were recorded."""
     changed = [
         each["field"] if each["hidden"] else f"{each['field']}: {_said(each['old'])} -> {_said(each['new'])}"
         for each in entry["changes"]

@@ -1,6 +1,6 @@
-"""`relay deliveries`: what was and is owed to an endpoint, and one delivery with its attempts.
+"""`relay deliveries`: list an endpoint's deliveries, or show one delivery with its attempts.
 
-Owns the arguments and the tables. A delivery is named by its id, which is a UUID; whatever is none names an endpoint.
+An argument that is a UUID identifies a delivery. Anything else identifies an endpoint.
 """
 
 from __future__ import annotations
@@ -32,32 +32,41 @@ _CLASSES = {"success": "green", "permanent": "red", "retryable": "yellow", "defe
     epilog=example("relay deliveries ledger --status dead", "relay deliveries 0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1"),
 )
 @click.argument("of", metavar="ENDPOINT|DELIVERY_ID")
-@click.option("--status", "wanted", type=click.Choice(STATUSES), help="List those of this status alone.")
+@click.option("--status", "wanted", type=click.Choice(STATUSES), help="Filter by status.")
 @length_options
 @json_option
 @click.pass_obj
 def command(streams: Streams, of: str, wanted: str | None, limit: int | None) -> None:
-    """List the deliveries of an endpoint, the newest first, or show one delivery with every attempt.
+    """List an endpoint's deliveries, newest first, or show one delivery with its attempts.
 
-    ENDPOINT is the id or the name of an endpoint, DELIVERY_ID the UUID that receivers get as Relay-Delivery-Id.
+    ENDPOINT is an endpoint's ID or name. DELIVERY_ID is the UUID sent in the Relay-Delivery-Id header.
     """
     with connect(read_settings()) as relay:
         if DELIVERY_ID.fullmatch(of):
             if wanted is not None:
-                raise click.UsageError("--status is for the list of an endpoint.")
+                raise click.UsageError("--status applies only when listing an endpoint's deliveries.")
             _show(relay.call("GET", f"/v1/deliveries/{of}"), streams)
             return
         deliveries = listed(relay, f"{path_of(relay, of)}/deliveries", {"status": wanted}, limit, streams)
     if streams.json:
         streams.document(deliveries)
     elif not deliveries:
-        streams.line("no such deliveries")
+        streams.line("No matching deliveries.")
     else:
         show(streams, _table(deliveries))
 
 
-def _table(deliveries: Any) -> RenderableType:  # noqa: ANN401 - JSON is what it is
-    columns = ("delivery", "receipt", "status", "attempts", "waiting for", "next attempt", "dead because", "last error")
+def _table(deliveries: Any) -> RenderableType:  # noqa: ANN401 - the argument is arbitrary JSON
+    columns = (
+        "delivery",
+        "receipt",
+        "status",
+        "attempts",
+        "waiting for",
+        "next attempt",
+        "dead-letter reason",
+        "last error",
+    )
     rows = [
         (
             each["id"],
@@ -84,14 +93,14 @@ def _show(delivery: dict[str, Any], streams: Streams) -> None:
 
 def _attempts(attempts: list[dict[str, Any]]) -> Iterator[RenderableType]:
     if not attempts:
-        yield words("no attempt yet")
+        yield words("No attempts yet.")
         return
-    columns = ("at", "attempt", "generation", "outcome", "answer", "ms", "waited", "error", "said")
-    yield table(columns, [_attempt(each) for each in attempts], prose=("error", "said"), optional=columns[4:])
+    columns = ("at", "attempt", "generation", "outcome", "status", "ms", "waited", "error", "response")
+    yield table(columns, [_attempt(each) for each in attempts], prose=("error", "response"), optional=columns[4:])
 
 
 def _attempt(attempt: Mapping[str, Any]) -> tuple[object, ...]:
-    """An attempt's line. A wait behind a closed gate is none: it has no number of its own, and its time is a wait."""
+    """Build an attempt's table row. A deferral has no attempt number and shows a wait instead of a duration."""
     reason = f": {attempt['reason']}" if attempt["reason"] else ""
     is_wait = attempt["outcome_class"] == "deferred"
     took, waited = attempt["total_ms"], attempt["deferred_for_ms"]

@@ -1,7 +1,7 @@
-"""`relay dlq`: the dead letters, which wait for a person.
+"""`relay dlq`: list, re-drive and discard dead letters.
 
-Owns the arguments, the question before a change of many, and the batches of one. Invariant: what is changed is at most
-what was dead when the command began, so letters that die again meanwhile are not sent in a circle.
+A bulk change affects only the dead letters that existed when the command started, so a delivery that fails again in the
+meantime is not re-driven in a loop.
 """
 
 from __future__ import annotations
@@ -30,49 +30,50 @@ PATH = "/v1/dead-letters"
 REASONS = ("exhausted", "permanent_failure", "refused", "no_route", "too_large", "endpoint_removed")
 
 BATCH = 1_000
-"""How many one call changes: a second's work."""
+"""Dead letters changed per API call, which is about one second of work."""
 
 MOST_IDLE = 3
-"""After so many calls in a row that found others at the same letters, those are left to them."""
+"""Stop after this many consecutive calls make no progress because another client is changing the same dead letters."""
 
 MOST_COUNTED = 10_000
-"""How far one call counts."""
+"""Maximum number of dead letters to count at a time."""
 
 _DONE = {"redrive": "re-driven", "discard": "discarded"}
-_TO_DO = {"redrive": "Re-drive", "discard": "Discard, for good,"}
+_TO_DO = {"redrive": "Re-drive", "discard": "Permanently discard"}
 
 Filters = dict[str, str | None]
 
 
 class Counted(NamedTuple):
-    """How many there are, or (`more`) that there are more than so many."""
+    """An exact count, or a lower bound if `more` is true."""
 
     known: int
     more: bool
 
     def __str__(self) -> str:
-        """In words."""
         return f"more than {self.known}" if self.more else str(self.known)
 
 
 def filter_options(command: F) -> F:
-    """Add what chooses dead letters."""
+    """Add the options that filter dead letters."""
     for option in (
-        click.option("--since", type=INSTANT, metavar="WHEN", help=f"Dead since {WHEN}, or later."),
-        click.option("--type", metavar="PATTERN", help="Of such events: invoice.paid, or 'invoice.*'."),
-        click.option("--reason", type=click.Choice(REASONS), help="Dead for this reason."),
-        click.option("--consumer", metavar="NAME", help="Owed to this endpoint, also to one that was removed."),
+        click.option("--since", type=INSTANT, metavar="WHEN", help=f"Only dead letters from this time on: {WHEN}."),
+        click.option("--type", metavar="PATTERN", help="Filter by event type, such as invoice.paid or 'invoice.*'."),
+        click.option("--reason", type=click.Choice(REASONS), help="Filter by dead-letter reason."),
+        click.option("--consumer", metavar="NAME", help="Filter by endpoint name, including removed endpoints."),
     ):
         command = option(command)
     return command
 
 
 def change_options(command: F) -> F:
-    """Add what a change of many may be told."""
+    """Add the options that control a bulk change."""
     for option in (
-        click.option("--yes", is_flag=True, help="Do not ask."),
-        click.option("--dry-run", is_flag=True, help="Count them, and change nothing."),
-        click.option("--limit", type=click.IntRange(1), metavar="N", help="So many at most, the oldest first."),
+        click.option("--yes", is_flag=True, help="Skip the confirmation prompt."),
+        click.option("--dry-run", is_flag=True, help="Count the matching dead letters without changing them."),
+        click.option(
+            "--limit", type=click.IntRange(1), metavar="N", help="Change at most N dead letters, oldest first."
+        ),
     ):
         command = option(command)
     return command
@@ -80,7 +81,7 @@ def change_options(command: F) -> F:
 
 @click.group("dlq", epilog=example("relay dlq list"))
 def command() -> None:
-    """List, re-drive and discard dead letters: deliveries that wait for a person."""
+    """List, re-drive and discard dead letters: failed deliveries that are no longer retried."""
 
 
 @command.command("list", epilog=example("relay dlq list --consumer ledger --since 1d"))
@@ -89,14 +90,17 @@ def command() -> None:
 @json_option
 @click.pass_obj
 def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> None:
-    """List dead letters, the newest first. One without a delivery is an event that no endpoint subscribed to."""
+    """List dead letters, newest first.
+
+    A dead letter without a delivery is an event that no endpoint subscribed to.
+    """
     with connect(read_settings()) as relay:
         letters = listed(relay, PATH, filters, limit, streams)
     if streams.json:
         streams.document(letters)
         return
     if not letters:
-        streams.line("no such dead letters" if any(filters.values()) else "no dead letters")
+        streams.line("No matching dead letters." if any(filters.values()) else "No dead letters.")
         return
     columns = ("dead at", "receipt", "delivery", "consumer", "type", "reason", "attempts", "last error")
     names = ("dead_at", "receipt_id", "delivery_id", "consumer", "type", "reason", "attempts", "last_error")
@@ -110,10 +114,10 @@ def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> N
 @json_option
 @click.pass_obj
 def redrive(streams: Streams, /, limit: int | None, dry_run: bool, yes: bool, **filters: str | None) -> None:
-    """Send dead letters again, once what killed them is mended. Without a filter: all of them.
+    """Retry dead letters after you have fixed the cause. Without a filter, retries all of them.
 
-    Before more than one is sent a person at a terminal is asked. What removed endpoints are owed is left out, and so
-    are events that still no endpoint subscribes to. A run that was interrupted may be started again.
+    On a terminal, asks for confirmation before re-driving more than one. Skips deliveries to removed endpoints and
+    events that still have no subscriber. If the command is interrupted, you can run it again.
     """
     _change("redrive", streams, filters, limit, dry_run=dry_run, yes=yes or not has_somebody())
 
@@ -124,15 +128,15 @@ def redrive(streams: Streams, /, limit: int | None, dry_run: bool, yes: bool, **
 @json_option
 @click.pass_obj
 def discard(streams: Streams, /, limit: int | None, dry_run: bool, yes: bool, **filters: str | None) -> None:
-    """Give dead letters up: they are in no list any more, and their receipts close as incomplete.
+    """Permanently discard dead letters. They leave the queue, and their receipts close as incomplete.
 
-    Before more than one is discarded a person is asked, or --yes is given.
+    Asks for confirmation before discarding more than one, unless you pass --yes.
     """
     _change("discard", streams, filters, limit, dry_run=dry_run, yes=yes)
 
 
 def _change(what: str, streams: Streams, filters: Filters, limit: int | None, *, dry_run: bool, yes: bool) -> None:
-    """Change what is dead now and wanted. Raises `CommandFailed`."""
+    """Re-drive or discard the dead letters that match now. Raise `CommandFailed`."""
     body = {name: value for name, value in filters.items() if value is not None}
     with connect(read_settings()) as relay:
         counted = _count(relay, what, body, limit)
@@ -144,7 +148,7 @@ def _change(what: str, streams: Streams, filters: Filters, limit: int | None, *,
             )
             return
         if counted.known > 1 and not yes:
-            up_to = f", {limit} at most" if counted.more and limit is not None else ""
+            up_to = f" (at most {limit})" if counted.more and limit is not None else ""
             _ask(f"{_TO_DO[what]} {counted} dead letters{up_to}?", _DONE[what])
         changed = _in_batches(relay, what, body, counted, limit, streams)
     _tell(streams, {"dry_run": False, "count": changed}, f"{changed} {_DONE[what]}")
@@ -152,13 +156,13 @@ def _change(what: str, streams: Streams, filters: Filters, limit: int | None, *,
 
 def _ask(question: str, done: str) -> None:
     if not has_somebody():
-        raise click.UsageError("There is nobody to ask: add --yes.")
+        raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
     if not agrees(question):
-        raise CommandFailed(f"nothing is {done}")
+        raise CommandFailed(f"Canceled. Nothing was {done}.")
 
 
 def _count(relay: Client, what: str, body: dict[str, str], limit: int | None = None) -> Counted:
-    """How many there are now, but no more than `limit`, and no further than `MOST_COUNTED`."""
+    """Count the matching dead letters, up to `limit` and `MAX_COUNTED`."""
     most = MOST_COUNTED if limit is None else min(limit, MOST_COUNTED)
     count, more = 0, True
     place: dict[str, str] = {}
@@ -176,7 +180,7 @@ def _count(relay: Client, what: str, body: dict[str, str], limit: int | None = N
 def _in_batches(
     relay: Client, what: str, body: dict[str, str], counted: Counted, limit: int | None, streams: Streams
 ) -> int:
-    """Change what was counted, batch by batch, each under a name of its own; answers how many were changed."""
+    """Change the counted dead letters in batches, each with its own idempotency key. Return the number changed."""
     changed, idle, more = 0, 0, counted.known > 0
     place: dict[str, str] = {}
     with Progress(streams, _DONE[what], None if counted.more else counted.known, short=BATCH) as progress:
@@ -189,14 +193,18 @@ def _in_batches(
                 except CommandFailed as fault:
                     if not changed:
                         raise
-                    told = f"{changed} of {counted} are {_DONE[what]}, then: {fault}; run it again"
+                    told = (
+                        f"Stopped after {changed} of {counted} were {_DONE[what]}. Run the command again to "
+                        f"continue. Error: {fault}"
+                    )
                     raise CommandFailed(told) from fault
                 changed, more = changed + answer["count"], answer["more"]
                 following = answer.get("next_cursor")
-                # a call that got on without a find has looked at a stretch of others' letters
+                # A call that changed nothing but advanced the cursor scanned non-matching dead letters, so it is not
+                # idle.
                 idle = 0 if answer["count"] or following else idle + 1
                 place = {"cursor": following} if following else {}
-                streams.done(f"{changed} dead letters are {_DONE[what]}")
+                streams.done(f"{changed} dead letters were {_DONE[what]}")
                 progress.to(changed)
             if changed < end:
                 break
@@ -206,15 +214,15 @@ def _in_batches(
 def _rounds(
     relay: Client, what: str, body: dict[str, str], counted: Counted, limit: int | None, streams: Streams
 ) -> Iterator[int]:
-    """How many may be changed, and after those how many more, until none is left of what was dead at first.
+    """Yield how many dead letters each round may change, until none of the original ones remain.
 
-    The oldest are changed first. So what may be changed is what is dead, without what has died since.
+    The oldest are changed first, so each round's allowance is the current count minus those added since the start.
     """
     newest = next(relay.pages(PATH, body, size=1), None) if counted.more else None
     if newest is None:
         yield counted.known
         return
-    # listed instants are cut off to milliseconds
+    # The API truncates timestamps to milliseconds.
     since = {**body, "since": (datetime.fromisoformat(newest["dead_at"]) + timedelta(milliseconds=1)).isoformat()}
     rest, changed = counted.known, 0
     while rest > 0:
@@ -225,7 +233,9 @@ def _rounds(
         if limit is not None:
             rest = min(rest, limit - changed)
         elif dead.more and rest <= 0:
-            streams.note(f"{new} have died meanwhile; run it again for what was dead before")
+            streams.note(
+                f"New dead letters during this run: {new}. Run the command again for any older ones that remain."
+            )
 
 
 def _tell(streams: Streams, answer: dict[str, object], words: str) -> None:

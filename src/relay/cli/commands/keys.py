@@ -1,7 +1,4 @@
-"""`relay keys`: who may call.
-
-Owns the arguments and the tables. A key is named by its id or by its name. Its secret is shown once, when it is made.
-"""
+"""`relay keys`: manage API keys. A key's secret is shown only when the key is created."""
 
 from __future__ import annotations
 
@@ -37,20 +34,20 @@ _DRAWN_CHARACTERS = 8
 
 @click.group("keys", epilog=example("relay keys create --local"))
 def command() -> None:
-    """List, create and revoke keys: who may call; re-encrypt secrets."""
+    """Manage API keys and re-encrypt stored secrets."""
 
 
 @command.command("list", epilog=example("relay keys list --json"))
 @json_option
 @click.pass_obj
 def list_all(streams: Streams) -> None:
-    """List all keys of the tenant, the newest first."""
+    """List the tenant's API keys, newest first."""
     with connect(read_settings()) as relay:
         keys = list(relay.pages(PATH))
     if streams.json:
         streams.document(keys)
     elif not keys:
-        streams.line("no keys yet: relay keys create ops --scope admin")
+        streams.line("No keys yet. Create one with `relay keys create ops --scope admin`.")
     else:
         rows = [(each["id"], each["name"], ", ".join(each["scopes"]), each["source"] or "") for each in keys]
         show(streams, table(("id", "name", "scopes", "source"), rows))
@@ -71,26 +68,30 @@ def list_all(streams: Streams) -> None:
     "scopes",
     multiple=True,
     type=click.Choice([scope.value for scope in Scope]),
-    help="What it may do; may be repeated. admin includes read and ingest, operator is that in every tenant.",
+    help="Scope to grant. Repeatable. admin includes read and ingest; operator is admin in every tenant.",
 )
-@click.option("--source", metavar="NAME", help="The source that it proves. By default it is a sender of its own.")
-@click.option("--tenant", metavar="ID", help="Whose it is. By default that of the key in RELAY_API_KEY.")
-@click.option("--local", is_flag=True, help="Write it straight into the database; an admin key by default.")
+@click.option(
+    "--source", metavar="NAME", help="Source that the key authenticates as. By default, the key is its own sender."
+)
+@click.option("--tenant", metavar="ID", help="Tenant that owns the key. Defaults to the tenant of RELAY_API_KEY.")
+@click.option("--local", is_flag=True, help="Write the key directly to the database. The scope defaults to admin.")
 @json_option
 @click.pass_obj
 def create(
     streams: Streams, name: str | None, scopes: tuple[str, ...], source: str | None, tenant: str | None, local: bool
 ) -> None:
-    """Create a key and show its secret, this once.
+    """Create an API key. Its secret is shown only once.
 
-    The first key must have the scope admin or operator, and ends anonymous access at once. --local needs no gateway:
-    it is the way to the first key of a gateway that is to listen on an open address, which does not start without one.
-    The database is that of DATABASE_URL, or the embedded one in RELAY_DATA_DIR, which is started for it if need be.
+    The first key must have the admin or operator scope. Creating it disables anonymous access immediately.
+
+    --local does not need a running gateway. Use it to create the first key for a gateway that listens on a non-loopback
+    address, which does not start without one. It uses DATABASE_URL, or the embedded database in RELAY_DATA_DIR, which
+    it starts if necessary.
     """
     if local and source is not None:
-        raise click.UsageError("--local makes keys for people: leave --source out, or leave --local out.")
+        raise click.UsageError("--local cannot create a key for a source. Omit --source or --local.")
     if not scopes and not local:
-        raise click.UsageError("Say what the key may do: add --scope ingest, read, admin or operator.")
+        raise click.UsageError("Missing option --scope. Choose ingest, read, admin or operator.")
     wanted = [Scope(scope) for scope in scopes] or [Scope.ADMIN]
     name = name or f"{wanted[-1]}-{uuid4().hex[:_DRAWN_CHARACTERS]}"
     if local:
@@ -99,12 +100,12 @@ def create(
         body = {"name": name, "scopes": wanted, "source": source, "tenant": tenant}
         with connect(read_settings()) as relay, in_words_of(OF_SENDERS):
             made = relay.call("POST", PATH, body={name: value for name, value in body.items() if value is not None})
-    streams.done(f"the key {made['id']} is there (its secret is shown this once; RELAY_API_KEY is where commands look)")
+    streams.done(f"key {made['id']} was created (its secret, for RELAY_API_KEY, is shown only once)")
     if streams.json:
         streams.document(made)
     else:
         show(streams, facts({**made, "scopes": ", ".join(made["scopes"])}.items()))
-        streams.line("\nIts secret is shown this once. Commands take it from the environment:")
+        streams.line("\nThe secret is shown only once. To use it with the CLI, run:")
         streams.line(f"export RELAY_API_KEY={made['secret']}")
 
 
@@ -134,19 +135,19 @@ def _create_locally(streams: Streams, name: str, scopes: list[Scope], tenant: st
 
 @command.command("revoke", epilog=example("relay keys revoke shop --yes"))
 @click.argument("key", metavar="ID|NAME")
-@click.option("--yes", is_flag=True, help="Do not ask.")
+@click.option("--yes", is_flag=True, help="Skip the confirmation prompt.")
 @json_option
 @click.pass_obj
 def revoke(streams: Streams, key: str, yes: bool) -> None:
-    """Revoke a key. Its next request is refused."""
+    """Revoke an API key. Its next request is rejected."""
     if not (yes or has_somebody()):
-        raise click.UsageError("There is nobody to ask: add --yes.")
+        raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
     with connect(read_settings()) as relay:
         found = find(relay, PATH, "key", key)
-        if not (yes or agrees(f"Revoke {key}? Its next request is refused.")):
-            raise CommandFailed("nothing is revoked")
+        if not (yes or agrees(f"Revoke {key}? Its next request will be rejected.")):
+            raise CommandFailed("Canceled. The key was not revoked.")
         relay.call("DELETE", f"{PATH}/{found}")
-    streams.done("the key is revoked")
+    streams.done("the key was revoked")
     if streams.json:
         streams.document({"id": found, "revoked": True})
     else:

@@ -1,7 +1,6 @@
-"""`relay receipt`: what became of an event, and of which events there are receipts.
+"""`relay receipt`: show, watch or list receipts.
 
-Owns the arguments, the list and the watching. Invariant: watching ends when the receipt is closed, when nothing more
-can happen by itself, or at its timeout.
+Watching stops when the receipt closes, when it cannot progress without an operator, or at the timeout.
 """
 
 from __future__ import annotations
@@ -31,10 +30,11 @@ from relay.web.story.stages import with_lanes
 PATH = "/v1/receipts"
 
 FIRST_WAIT_SECONDS, LONGEST_WAIT_SECONDS = 0.25, 5.0
-"""How long one call waits for the receipt to close. What happens meanwhile is told after it, so the first are short."""
+"""Bounds of each long poll. New timeline entries are printed only after a poll returns, so the first polls are short.
+"""
 
 PAUSE_SECONDS = 1.0
-"""Between two looks at a Relay that has too many waiting to take one more."""
+"""Delay between polls when the server has too many waiting clients to accept a long poll."""
 
 NOT_FOUND, OVERLOADED = 404, 503
 
@@ -47,14 +47,14 @@ NOT_FOUND, OVERLOADED = 404, 503
     ),
 )
 @click.argument("receipt_id", metavar="[ID]", required=False)
-@click.option("--watch", is_flag=True, help="With ID: wait until it closes, and show what happens meanwhile.")
-@click.option("--timeout", type=Finite(0), default=3600.0, show_default=True, help="Seconds to watch at most.")
-@click.option("--state", type=click.Choice(["open", "closed"]), help="List open or closed receipts.")
-@click.option("--type", metavar="PATTERN", help="List those of such events: invoice.paid, or 'invoice.*'.")
-@click.option("--event-id", metavar="ID", help="List those with this id of the sender's.")
-@click.option("--consumer", metavar="NAME", help="List those owed to this endpoint.")
-@click.option("--since", type=INSTANT, metavar="WHEN", help=f"List those received at {WHEN}, or later.")
-@click.option("--until", type=INSTANT, metavar="WHEN", help="List those received before then.")
+@click.option("--watch", is_flag=True, help="Show progress until the receipt closes. Requires ID.")
+@click.option("--timeout", type=Finite(0), default=3600.0, show_default=True, help="Maximum seconds to watch.")
+@click.option("--state", type=click.Choice(["open", "closed"]), help="Filter by state.")
+@click.option("--type", metavar="PATTERN", help="Filter by event type, such as invoice.paid or 'invoice.*'.")
+@click.option("--event-id", metavar="ID", help="Filter by the sender's event ID.")
+@click.option("--consumer", metavar="NAME", help="Filter by endpoint name.")
+@click.option("--since", type=INSTANT, metavar="WHEN", help=f"Only events received at or after this time: {WHEN}.")
+@click.option("--until", type=INSTANT, metavar="WHEN", help="Only events received before this time.")
 @length_options
 @json_option
 @text_option
@@ -62,19 +62,20 @@ NOT_FOUND, OVERLOADED = 404, 503
 def command(
     streams: Streams, /, receipt_id: str | None, watch: bool, timeout: float, limit: int | None, **filters: str | None
 ) -> None:
-    """Show the receipt of an event: why it has not arrived, its way through the four boundaries, and a lane for each
-    consumer with its attempts and waits, to scale in time.
+    """Show an event's receipt, or list receipts, newest first, if you omit ID.
 
-    With --watch the exit code says whether it closed: 1 if it did not in time, or if only a person can help it on: what
-    is left is dead, or its endpoint is paused or disabled. It says how.
-    Without ID the receipts are listed, the newest first.
+    A receipt shows why the event has not been delivered yet, its progress through the four stages, and a timeline of
+    attempts and waits for each endpoint.
+
+    With --watch, exits with 1 if the receipt does not close in time, or if it needs your action because the remaining
+    deliveries are dead-lettered or their endpoints are paused or disabled. The output says what to do.
     """
     if receipt_id is None and watch:
-        raise click.UsageError("--watch watches one receipt: add its ID.")
+        raise click.UsageError("--watch requires a receipt ID.")
     if receipt_id is not None and any(filters.values()):
-        raise click.UsageError("A filter is for the list: leave out the ID, or the filter.")
-    if receipt_id is not None and "/" in receipt_id:  # encoded or not, it would lead to another call
-        raise click.UsageError("ID is a receipt's id alone, such as rcp_01a2...: it has no slash.")
+        raise click.UsageError("Filters apply only when listing receipts. Omit the ID or the filters.")
+    if receipt_id is not None and "/" in receipt_id:  # Even when encoded, a slash would select a different route.
+        raise click.UsageError("A receipt ID cannot contain a slash. Pass only the ID, such as rcp_01a2...")
     with connect(read_settings()) as relay:
         if receipt_id is None:
             _list(relay, streams, limit, filters)
@@ -91,7 +92,11 @@ def _list(relay: Client, streams: Streams, limit: int | None, filters: dict[str,
     if streams.json:
         streams.document(receipts)
     elif not receipts:
-        streams.line("no such receipts" if any(filters.values()) else "no receipts yet: relay send invoice.paid")
+        streams.line(
+            "No matching receipts."
+            if any(filters.values())
+            else "No receipts yet. Send an event with `relay send invoice.paid`."
+        )
     else:
         show(streams, summary(receipts))
 
@@ -104,7 +109,7 @@ def _show(relay: Client, receipt: dict[str, Any], streams: Streams) -> None:
 
 
 def _story(relay: Client, receipt: dict[str, Any]) -> Story:
-    """The receipt with what its lanes are drawn from: a call for each that is drawn, and one for each that is held."""
+    """Fetch the attempts of each displayed delivery and the endpoint of each one that is on hold."""
     lanes = with_lanes(receipt)
     attempts = {each["id"]: _attempts(relay, each["id"]) for each in lanes}
     held = dict.fromkeys(each["endpoint_id"] for each in lanes if each["waiting_for"] == PAUSED)
@@ -114,7 +119,7 @@ def _story(relay: Client, receipt: dict[str, Any]) -> Story:
 
 
 def _attempts(relay: Client, delivery_id: str) -> list[dict[str, Any]]:
-    """Its attempts; none where the delivery was pruned since its receipt was read."""
+    """Return a delivery's attempts, or none if it was pruned after its receipt was read."""
     try:
         found: list[dict[str, Any]] = relay.call("GET", f"/v1/deliveries/{quote(delivery_id, safe='')}")["attempts"]
     except Refused as refusal:
@@ -125,7 +130,7 @@ def _attempts(relay: Client, delivery_id: str) -> list[dict[str, Any]]:
 
 
 def _watch(relay: Client, path: str, streams: Streams, timeout: float) -> None:
-    """Show what happens until nothing more will, or the time is over. Raises `CommandFailed` if it did not close."""
+    """Print progress until the receipt settles or the timeout expires. Raise `CommandFailed` if it did not close."""
     deadline = time.monotonic() + timeout
     receipt = relay.call("GET", path)
     wait, told = FIRST_WAIT_SECONDS, 0
@@ -150,14 +155,14 @@ def _watch(relay: Client, path: str, streams: Streams, timeout: float) -> None:
 
 
 def _hindrances(receipt: dict[str, Any]) -> set[tuple[str, int, str]]:
-    """Which deliveries wait after which attempt, and for what: the timeline has no moment for that."""
+    """Return the ID, attempt count and wait reason of each waiting delivery. The timeline does not record these."""
     return {
         (each["id"], each["attempts"], each["waiting_for"]) for each in receipt["deliveries"] if each["waiting_for"]
     }
 
 
 def _after(relay: Client, path: str, seconds: float) -> dict[str, Any]:
-    """The receipt once it is closed, or as it stands when so many seconds have passed."""
+    """Return the receipt as soon as it closes, or its current state after `seconds`."""
     try:
         receipt: dict[str, Any] = relay.call("GET", f"{path}/wait?timeout={seconds:.3f}")
     except Refused as refusal:
@@ -169,12 +174,12 @@ def _after(relay: Client, path: str, seconds: float) -> dict[str, Any]:
 
 
 def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
-    """What a person has to do, a sentence each; what keeps closed lanes closed is not among it."""
+    """Yield sentences that explain why the receipt is open. The caller explains blocked endpoints."""
     if not is_settled(receipt):
-        yield f"the receipt is still open after {timeout:g} s; its deliveries say what they wait for"
+        yield f"The receipt is still open after {timeout:g} s. See its deliveries for the reason."
         return
     again = f"`relay redrive {receipt['receipt_id']}`"
     if not receipt["deliveries"]:
-        yield f"{unrouted(receipt)}: once one does (`relay endpoints add`), {again} sends it"
+        yield f"Not routed: {unrouted(receipt)}. Add one with `relay endpoints add`, then run {again}."
     elif any(each["status"] == "dead" and not each.get("discarded_at") for each in receipt["deliveries"]):
-        yield f"the receipt stays open: what is left is dead-lettered; mend what its last error says, then {again}"
+        yield f"The remaining deliveries are in the dead-letter queue. Fix the last error, then run {again}."

@@ -1,7 +1,6 @@
-"""`relay schemas`: what events of a type must look like.
+"""`relay schemas`: manage event schemas.
 
-Owns the arguments and the tables. What a schema may be is the gateway's to say. Invariant: a schema is put and shown
-byte for byte.
+The gateway validates schemas. This command uploads and shows them byte for byte.
 """
 
 from __future__ import annotations
@@ -26,27 +25,34 @@ PATH = "/v1/schemas"
 
 @click.group("schemas", epilog=example("relay schemas list"))
 def command() -> None:
-    """List, put and show the schemas of event types."""
+    """List, upload and show event schemas."""
 
 
 @command.command("list", epilog=example("relay schemas list --type invoice.paid"))
-@click.option("--type", "event_type", metavar="TYPE", help="The versions of this type alone.")
+@click.option("--type", "event_type", metavar="TYPE", help="Filter by event type.")
 @length_options
 @json_option
 @click.pass_obj
 def list_all(streams: Streams, limit: int | None, event_type: str | None) -> None:
-    """List schemas, by type and version. The last version of a type counts unless a sender names another."""
+    """List schemas by event type and version.
+
+    The highest version of a type applies unless the sender specifies another.
+    """
     with connect(read_settings()) as relay:
         schemas = listed(relay, PATH, {"type": event_type}, limit, streams)
     if streams.json:
         streams.document(schemas)
         return
     if not schemas:
-        streams.line("no such schemas" if event_type else "no schemas; put one with `relay schemas put TYPE/vN FILE`")
+        streams.line(
+            "No matching schemas."
+            if event_type
+            else "No schemas yet. Upload one with `relay schemas put TYPE/vN FILE`."
+        )
         return
     names = ("name", "size_bytes", "sha256", "created_at")
     rows = [[schema[name] for name in names] for schema in schemas]
-    show(streams, table(("schema", "bytes", "sha256", "put at"), rows))
+    show(streams, table(("schema", "bytes", "sha256", "created at"), rows))
 
 
 @command.command("put", epilog=example("relay schemas put invoice.paid/v3 invoice.schema.json"))
@@ -55,37 +61,41 @@ def list_all(streams: Streams, limit: int | None, event_type: str | None) -> Non
 @json_option
 @click.pass_obj
 def put(streams: Streams, name: str, file: str) -> None:
-    """Put a JSON Schema (2020-12) into the catalogue, as version N of the schema for TYPE.
+    """Upload a JSON Schema (2020-12) as version N of the schema for TYPE.
 
-    A version is written once: the same bytes again change nothing, and others are refused. Events of the type are
-    checked against the highest version from now on.
+    Versions are immutable: uploading the same bytes again has no effect, and different content is rejected. New events
+    of this type are validated against the highest version.
     """
     path = _path(name)
     try:
         text = read_stdin(streams) if file == "-" else Path(file).read_bytes()
     except OSError as fault:
-        raise click.UsageError(f"{'stdin' if file == '-' else file} cannot be read: {fault.strerror}.") from fault
+        raise click.UsageError(f"Cannot read {'stdin' if file == '-' else file}: {fault.strerror}.") from fault
     headers = {"content-type": "application/json"}
     with connect(read_settings()) as relay:
         response = relay.send("PUT", path, content=text, headers=headers)
         schema = response.json()
         is_new = response.status_code == 201
-        streams.done(f"the schema is in the catalogue as {schema['name']}")
+        streams.done(f"the schema was saved as {schema['name']}")
         if streams.json:
             streams.document(schema)
             return
         name = schema["name"]
-        said = f"{name} is {'in the catalogue' if is_new else 'there already, with the same bytes'}"
+        said = f"{name} {'was saved' if is_new else 'already exists with the same content'}"
         with in_passing(streams):
             said += _counts(name, relay)
         streams.line(said)
 
 
 def _counts(name: str, relay: Client) -> str:
-    """Which version of its type counts where a sender names none."""
+    """Return a clause that says which version applies when the sender does not specify one."""
     event_type, _, version = name.rpartition("/")
     newest = max((each["name"].rpartition("/")[2] for each in relay.pages(PATH, {"type": event_type})), key=_number)
-    return " and in force" if newest == version else f"; {newest} counts unless a sender names {version}"
+    return (
+        " and is the default version"
+        if newest == version
+        else f"; {newest} applies unless the sender specifies {version}"
+    )
 
 
 def _number(version: str) -> int:
@@ -96,7 +106,7 @@ def _number(version: str) -> int:
 @click.argument("name", metavar="TYPE/vN")
 @click.pass_obj
 def show_one(streams: Streams, name: str) -> None:
-    """Show a schema, as it was put."""
+    """Show a schema exactly as it was uploaded."""
     with connect(read_settings()) as relay:
         text = relay.send("GET", _path(name), content=b"", headers={}).content
     shown = text.decode(errors="replace").removesuffix("\n")
@@ -106,5 +116,5 @@ def show_one(streams: Streams, name: str) -> None:
 def _path(name: str) -> str:
     event_type, slash, version = name.rpartition("/")
     if not (event_type and slash and version):
-        raise click.UsageError("Name a schema by its type and version: invoice.paid/v3.")
+        raise click.UsageError("Specify the schema as TYPE/vN, such as invoice.paid/v3.")
     return f"{PATH}/{quote(event_type)}/{quote(version, safe='')}"

@@ -1,7 +1,4 @@
-"""`relay send`: post an event.
-
-Owns reading the payload and the headers that go with it. Invariant: the payload is posted byte for byte.
-"""
+"""`relay send`: send an event. The payload is posted byte for byte."""
 
 from __future__ import annotations
 
@@ -34,18 +31,20 @@ EMPTY = b"{}"
 )
 @click.argument("event_type", metavar="TYPE", required=False)
 @click.argument("file", metavar="[FILE|-]", required=False, type=click.Path(allow_dash=True))
-@click.option("--key", metavar="KEY", help="Idempotency-Key: a second event with the same key is not stored again.")
-@click.option("--content-type", metavar="TYPE", help="Default: application/json if the payload is JSON.")
+@click.option("--key", metavar="KEY", help="Idempotency key. A second event with the same key is not stored again.")
+@click.option(
+    "--content-type", metavar="TYPE", help="Content type. Defaults to application/json if the payload is JSON."
+)
 @click.option(
     "--schema",
     metavar="NAME",
-    help="The schema to check it against, TYPE/vN or vN. By default the newest one of its type, if there is any.",
+    help="Schema to validate against, as TYPE/vN or vN. Defaults to the type's highest version, if any.",
 )
 @click.option(
     "--batch",
     type=click.Path(allow_dash=True),
     metavar="FILE|-",
-    help='Events, each {"type", "event_id"?, "payload"}: a JSON array, or one a line. Without TYPE.',
+    help='Send a JSON array or JSON lines of {"type", "event_id"?, "payload"} objects. Omit TYPE.',
 )
 @json_option
 @click.pass_obj
@@ -58,15 +57,18 @@ def command(
     schema: str | None,
     batch: str | None,
 ) -> None:
-    """Post an event of TYPE whose payload is FILE, or stdin, for `-` or if something is piped or redirected there.
+    """Send an event of TYPE with the contents of FILE as its payload.
 
-    Without either, on a terminal or with nothing on stdin, the payload is an empty JSON object. It may be any bytes,
-    and goes to the endpoints unchanged. With --batch many events are posted, as many in a request as it takes; the exit
-    code is 1 if any was refused.
+    Reads stdin if FILE is `-` or if input is piped or redirected. Without any input, the payload is an empty JSON
+    object. The payload can be any bytes and is delivered unchanged.
+
+    With --batch, sends many events in as few requests as possible, and exits with 1 if any event is rejected.
     """
     if batch is not None:
         if event_type or key or content_type or schema:
-            raise click.UsageError("In a batch each event says its own type and event_id: leave out TYPE and options.")
+            raise click.UsageError(
+                "Each event in a batch has its own type and event_id. Omit TYPE and the other options."
+            )
         with connect(read_settings()) as relay:
             send_batch(relay, _payload(batch, streams), streams)
         return
@@ -84,20 +86,20 @@ def command(
     with connect(read_settings()) as relay, _in_our_words(streams, has_key=key is not None):
         response = relay.send("POST", "/v1/events", content=payload, headers=headers)
     receipt = response.json()
-    streams.done(f"the event is accepted as {receipt['receipt_id']}")
+    streams.done(f"the event was accepted as {receipt['receipt_id']}")
     if streams.json:
         streams.document(receipt)
         return
     deliveries = receipt["deliveries"]
-    to = ", ".join(delivery["consumer"] for delivery in deliveries) or "nobody: no endpoint subscribes to this type"
-    seen = " (seen before, not stored again)" if "relay-idempotent-replay" in response.headers else ""
-    streams.line(f"accepted{seen}, to be delivered to {printable(to)}")
+    to = ", ".join(delivery["consumer"] for delivery in deliveries) or "none (no endpoint subscribes to this type)"
+    seen = " (duplicate, not stored again)" if "relay-idempotent-replay" in response.headers else ""
+    streams.line(f"Event accepted{seen}. Endpoints: {printable(to)}")
     streams.line(f"relay receipt {receipt['receipt_id']} --watch")
 
 
 @contextmanager
 def _in_our_words(streams: Streams, *, has_key: bool) -> Iterator[None]:
-    """A refusal is told by the options of this command, and as a document to who has asked for one."""
+    """Rewrite API errors to refer to --key, and print the problem document if --json was given."""
     try:
         yield
     except Refused as refusal:
@@ -119,13 +121,13 @@ def _payload(file: str | None, streams: Streams) -> bytes:
         return read_stdin(streams) if file == "-" else Path(file).read_bytes()
     except OSError as fault:
         name = "stdin" if file in (None, "-") else file
-        raise click.UsageError(f"{name} cannot be read: {fault.strerror}.") from fault
+        raise click.UsageError(f"Cannot read {name}: {fault.strerror}.") from fault
 
 
 def _header(text: str, what: str) -> str:
-    """Text that can stand in a header. What it means is for the gateway to judge."""
+    """Check that the text is a valid header value. The gateway validates its meaning."""
     if not (text.isascii() and text.isprintable()):
-        raise click.UsageError(f"{what} may hold visible ASCII characters only.")
+        raise click.UsageError(f"{what} must contain only printable ASCII characters.")
     return text
 
 

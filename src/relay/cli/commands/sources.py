@@ -1,8 +1,4 @@
-"""`relay sources`: who may send.
-
-Owns the arguments and the tables. A source is named by its id or by its name. Its secret is shown when it is made and
-when it is rotated.
-"""
+"""`relay sources`: manage event sources. A source's secret is shown only when it is generated."""
 
 from __future__ import annotations
 
@@ -23,36 +19,36 @@ from relay.domain.auth.credentials import Proof
 PATH = "/v1/sources"
 
 _USES = {
-    Proof.BEARER: "puts it into the header Authorization, behind Bearer (`relay send`: export RELAY_API_KEY=…)",
-    Proof.HMAC: "signs with it",
+    Proof.BEARER: "pass it as a Bearer token in the Authorization header (for `relay send`: export RELAY_API_KEY=…)",
+    Proof.HMAC: "sign requests with it",
 }
-"""What its sender does with a source's secret."""
+"""How a sender uses the secret with each authentication method."""
 
 named = click.argument("source", metavar="ID|NAME")
 
 
 @click.group("sources", epilog=example("relay sources list"))
 def command() -> None:
-    """List, create, change, rotate and remove sources: who may send."""
+    """Manage sources: the systems that are allowed to send events."""
 
 
 @command.command("list", epilog=example("relay sources list --json"))
 @json_option
 @click.pass_obj
 def list_all(streams: Streams) -> None:
-    """List all sources of the tenant, the newest first."""
+    """List the tenant's sources, newest first."""
     with connect(read_settings()) as relay:
         sources = list(relay.pages(PATH))
     if streams.json:
         streams.document(sources)
     elif not sources:
-        streams.line("no sources yet: relay sources create billing --auth hmac")
+        streams.line("No sources yet. Create one with `relay sources create billing --auth hmac`.")
     else:
         rows = [
             (each["id"], each["name"], " and ".join(each["auth"]), each["certificate_subject"] or "")
             for each in sources
         ]
-        show(streams, table(("id", "name", "proved by", "certificate"), rows))
+        show(streams, table(("id", "name", "authentication", "certificate"), rows))
 
 
 @command.command(
@@ -68,20 +64,18 @@ def list_all(streams: Streams) -> None:
     multiple=True,
     required=True,
     type=click.Choice([proof.value for proof in Proof]),
-    help="What each of its requests has to be proved by; repeated, by all of them together.",
+    help="Authentication method. Repeat to require several methods on every request.",
 )
-@click.option(
-    "--subject", metavar="NAME", help="With mtls: a name of its client certificate, or sha256: and its fingerprint."
-)
-@click.option("--tenant", metavar="ID", help="Whose it is. By default that of the key in RELAY_API_KEY.")
+@click.option("--subject", metavar="NAME", help="For mtls: a name in the client certificate, or sha256:FINGERPRINT.")
+@click.option("--tenant", metavar="ID", help="Tenant that owns the source. Defaults to the tenant of RELAY_API_KEY.")
 @json_option
 @click.pass_obj
 def create(streams: Streams, name: str, auth: tuple[str, ...], subject: str | None, tenant: str | None) -> None:
-    """Create a source and show its secret, this once."""
+    """Create a source. Its secret is shown only once."""
     body = {"name": name, "auth": list(auth), "certificate_subject": subject, "tenant": tenant}
     with connect(read_settings()) as relay, in_words_of(OF_SENDERS):
         made = relay.call("POST", PATH, body={field: value for field, value in body.items() if value is not None})
-    streams.done(f"the source {made['id']} is there (a new secret takes `relay sources rotate {name}`)")
+    streams.done(f"source {made['id']} was created (run `relay sources rotate {name}` to get a new secret)")
     if streams.json:
         streams.document(made)
     else:
@@ -90,10 +84,10 @@ def create(streams: Streams, name: str, auth: tuple[str, ...], subject: str | No
 
 
 def _tell_use(streams: Streams, auth: list[str]) -> None:
-    """Say what the secret that was shown is for, if there is one."""
+    """Explain how to use the secret, if the source has one."""
     uses = [_USES[Proof(each)] for each in auth if Proof(each) in _USES]
     if uses:
-        streams.line(f"\nIts secret is shown this once: whoever sends {' and '.join(uses)}.")
+        streams.line(f"\nThe secret is shown only once. To send events, {' and '.join(uses)}.")
 
 
 @command.command(
@@ -108,32 +102,31 @@ def _tell_use(streams: Streams, auth: list[str]) -> None:
     "--auth",
     multiple=True,
     type=click.Choice([proof.value for proof in Proof]),
-    help="What each of its requests has to be proved by from now on; repeated, by all of them together.",
+    help="New authentication method. Repeat to require several methods on every request.",
 )
-@click.option(
-    "--subject", metavar="NAME", help="Another name of its client certificate, or sha256: and its fingerprint."
-)
-@click.option("--no-certificate", is_flag=True, help="Take its certificate off it; --auth then says what is left.")
+@click.option("--subject", metavar="NAME", help="New client certificate name, or sha256:FINGERPRINT.")
+@click.option("--no-certificate", is_flag=True, help="Remove the client certificate. Requires --auth.")
 @json_option
 @click.pass_obj
 def change(streams: Streams, source: str, auth: tuple[str, ...], subject: str | None, no_certificate: bool) -> None:
-    """Change what a source is proved by. Its next request is judged by that, also on an open connection.
+    """Change how a source authenticates.
 
-    A bearer or a signature that was not asked for before takes a new secret, which is shown this once.
+    The change applies to its next request, even on an open connection. Adding bearer or hmac authentication generates a
+    new secret, which is shown only once.
     """
     if subject is not None and no_certificate:
-        raise click.UsageError("It has a certificate or none: leave out --subject or --no-certificate.")
+        raise click.UsageError("--subject and --no-certificate cannot be used together.")
     body: dict[str, object] = {"auth": list(auth)} if auth else {}
     if subject is not None or no_certificate:
         body["certificate_subject"] = subject
     if not body:
-        raise click.UsageError("Say what to change: add --auth, --subject or --no-certificate.")
+        raise click.UsageError("Nothing to change. Add --auth, --subject or --no-certificate.")
     if no_certificate and not auth:
-        raise click.UsageError("Without its certificate something else proves it: add --auth with what is left.")
+        raise click.UsageError("--no-certificate requires --auth with the remaining authentication methods.")
     with connect(read_settings()) as relay, in_words_of(OF_SENDERS):
         found = find(relay, PATH, "source", source)
         changed = relay.call("PATCH", f"{PATH}/{found}", body=body)
-    streams.done("the source is changed")
+    streams.done("the source was changed")
     if streams.json:
         streams.document(changed)
     else:
@@ -143,21 +136,22 @@ def change(streams: Streams, source: str, auth: tuple[str, ...], subject: str | 
 
 @command.command("rotate", epilog=example("relay sources rotate billing"))
 @named
-@click.option("--force", is_flag=True, help="Even if that ends an older secret before its time.")
+@click.option("--force", is_flag=True, help="Rotate even if the previous secret would expire early.")
 @json_option
 @click.pass_obj
 def rotate(streams: Streams, source: str, force: bool) -> None:
-    """Make a new secret and show it, this once. For a while the old one counts as well.
+    """Rotate a source's secret. The new secret is shown only once.
 
-    Two are kept, never three: a second rotation within that while ends the oldest at once, so that whoever still sends
-    with it alone is refused. On a terminal it asks first; elsewhere it wants --force.
+    The old secret stays valid for a grace period. Relay keeps at most two secrets, so rotating again during that period
+    expires the oldest immediately, and senders that still use it are rejected. In that case, the command asks for
+    confirmation on a terminal and requires --force elsewhere.
     """
     with connect(read_settings()) as relay:
         found = find_whole(relay, PATH, "source", source)
         if not force:
-            check_overlap(found, "counts")
+            check_overlap(found, "is valid")
         rotated = relay.call("POST", f"{PATH}/{found['id']}/rotate")
-    streams.done(f"the secret is rotated (the old one counts until {rotated['previous_secret_expires_at']})")
+    streams.done(f"the secret was rotated (the old one is valid until {rotated['previous_secret_expires_at']})")
     if streams.json:
         streams.document(rotated)
     else:
@@ -166,19 +160,19 @@ def rotate(streams: Streams, source: str, force: bool) -> None:
 
 @command.command("remove", epilog=example("relay sources remove billing --yes"))
 @named
-@click.option("--yes", is_flag=True, help="Do not ask.")
+@click.option("--yes", is_flag=True, help="Skip the confirmation prompt.")
 @json_option
 @click.pass_obj
 def remove(streams: Streams, source: str, yes: bool) -> None:
-    """Remove a source, with the keys that prove it. Its next request is refused."""
+    """Remove a source and its API keys. Its next request is rejected."""
     if not (yes or has_somebody()):
-        raise click.UsageError("There is nobody to ask: add --yes.")
+        raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
     with connect(read_settings()) as relay:
         found = find(relay, PATH, "source", source)
-        if not (yes or agrees(f"Remove {source}? Its next request is refused.")):
-            raise CommandFailed("nothing is removed")
+        if not (yes or agrees(f"Remove {source}? Its next request will be rejected.")):
+            raise CommandFailed("Canceled. The source was not removed.")
         relay.call("DELETE", f"{PATH}/{found}")
-    streams.done("the source is removed")
+    streams.done("the source was removed")
     if streams.json:
         streams.document({"id": found, "removed": True})
     else:

@@ -1,7 +1,4 @@
-"""`relay tenants`: whose sources, endpoints and events there are.
-
-Owns the arguments and the tables. A tenant is named by its id.
-"""
+"""`relay tenants`: manage tenants."""
 
 from __future__ import annotations
 
@@ -28,14 +25,14 @@ named = click.argument("tenant", metavar="ID")
 
 @click.group("tenants", epilog=example("relay tenants list"))
 def command() -> None:
-    """List, create, change and remove tenants: whose endpoints and events there are."""
+    """Manage tenants: isolated sets of endpoints, sources, keys and events."""
 
 
 @command.command("list", epilog=example("relay tenants list --json"))
 @json_option
 @click.pass_obj
 def list_all(streams: Streams) -> None:
-    """List all tenants, by their ids. Whoever is no operator sees its own alone."""
+    """List tenants by ID. Without an operator key, lists only your own tenant."""
     with connect(read_settings()) as relay:
         tenants = list(relay.pages(PATH))
     if streams.json:
@@ -50,19 +47,20 @@ def list_all(streams: Streams) -> None:
     epilog=example("relay tenants create Acme --id acct_acme", "relay tenants create Bolt --strict-schemas"),
 )
 @click.argument("name")
-@click.option("--id", "tenant", metavar="ID", help="acct_ and what you like; made if left out.")
-@click.option("--strict-schemas", is_flag=True, help="Take no event of a type without a schema.")
+@click.option("--id", "tenant", metavar="ID", help="Tenant ID, starting with acct_. Generated if omitted.")
+@click.option("--strict-schemas", is_flag=True, help="Reject events whose type has no schema.")
 @json_option
 @click.pass_obj
 def create(streams: Streams, name: str, tenant: str | None, strict_schemas: bool) -> None:
-    """Create a tenant. It takes a key with the scope operator: `relay keys create ops --local --scope operator`.
+    """Create a tenant.
 
-    Keys are then made for it: relay keys create NAME --tenant ID.
+    Requires an operator key, which you can create with `relay keys create ops --local --scope operator`. To create keys
+    for the new tenant, run `relay keys create NAME --tenant ID`.
     """
     body = {"name": name} if tenant is None else {"name": name, "id": tenant}
     with connect(read_settings()) as relay, in_words_of(OF_SENDERS):
         made = relay.call("POST", PATH, body=body)
-        streams.done(f"the tenant {made['id']} is there")
+        streams.done(f"tenant {made['id']} was created")
         if strict_schemas:
             made = _made_strict(relay, made["id"])
     _tell(streams, made)
@@ -78,36 +76,42 @@ def create(streams: Streams, name: str, tenant: str | None, strict_schemas: bool
 @click.option(
     "--strict-schemas/--no-strict-schemas",
     default=None,
-    help="Whether it takes no event of a type without a schema.",
+    help="Whether to reject events whose type has no schema.",
 )
 @json_option
 @click.pass_obj
 def change(streams: Streams, tenant: str, strict_schemas: bool | None) -> None:
-    """Change a tenant. It takes a key with the scope operator: `relay keys create ops --local --scope operator`."""
+    """Change a tenant.
+
+    Requires an operator key, which you can create with `relay keys create ops --local --scope operator`.
+    """
     if strict_schemas is None:
-        raise click.UsageError("Say what to change: add --strict-schemas or --no-strict-schemas.")
+        raise click.UsageError("Nothing to change. Add --strict-schemas or --no-strict-schemas.")
     path = _path(tenant)
     with connect(read_settings()) as relay:
         changed = relay.call("PATCH", path, body={"strict_schemas": strict_schemas})
-    streams.done("the tenant is changed")
+    streams.done("the tenant was changed")
     _tell(streams, changed)
 
 
 @command.command("remove", epilog=example("relay tenants remove acct_acme --yes"))
 @named
-@click.option("--yes", is_flag=True, help="Do not ask.")
+@click.option("--yes", is_flag=True, help="Skip the confirmation prompt.")
 @json_option
 @click.pass_obj
 def remove(streams: Streams, tenant: str, yes: bool) -> None:
-    """Remove a tenant that has no endpoints, sources and keys any more. Its events stay as long as any."""
+    """Remove a tenant that has no endpoints, sources or keys.
+
+    Its events are kept for the normal retention period.
+    """
     if not (yes or has_somebody()):
-        raise click.UsageError("There is nobody to ask: add --yes.")
+        raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
     path = _path(tenant)
-    if not (yes or agrees(f"Remove {tenant}? Its id can never be used again.")):
-        raise CommandFailed("nothing is removed")
+    if not (yes or agrees(f"Remove {tenant}? Its ID cannot be reused.")):
+        raise CommandFailed("Canceled. The tenant was not removed.")
     with connect(read_settings()) as relay:
         relay.call("DELETE", path)
-    streams.done("the tenant is removed")
+    streams.done("the tenant was removed")
     if streams.json:
         streams.document({"id": tenant, "removed": True})
     else:
@@ -122,17 +126,19 @@ def _path(tenant: str) -> str:
 
 
 def _made_strict(relay: Client, tenant: str) -> dict[str, Any]:
-    """The tenant that was just made, strict. Raises `CommandFailed`, which says that it is there all the same."""
+    """Enable strict schemas for a new tenant. On failure, raise `CommandFailed` saying that the tenant exists."""
     try:
         changed: dict[str, Any] = relay.call("PATCH", f"{PATH}/{tenant}", body={"strict_schemas": True})
     except CommandFailed as fault:
         again = f"`relay tenants change {tenant} --strict-schemas`"
-        raise CommandFailed(f"the tenant {tenant} is there, and not strict yet ({fault}): try {again}") from fault
+        raise CommandFailed(
+            f"Tenant {tenant} was created, but enabling strict schemas failed ({fault}). Run {again}."
+        ) from fault
     return changed
 
 
 def _mode(tenant: dict[str, Any]) -> str:
-    return "refused" if tenant["strict_schemas"] else "taken"
+    return "rejected" if tenant["strict_schemas"] else "accepted"
 
 
 def _tell(streams: Streams, tenant: dict[str, Any]) -> None:

@@ -1,7 +1,7 @@
-"""`relay top`: the overview, live on a terminal.
+"""`relay top`: a live overview in the terminal.
 
-Owns the arguments and the looking again. Invariants: one call to each process per look and one for the signals, each
-within its time; a process that is away is said to be and asked again; the terminal is as it was at the end.
+Each refresh makes one time-limited request per process and one for the signals. An unreachable process is reported and
+polled again. The terminal is restored on exit.
 """
 
 from __future__ import annotations
@@ -28,21 +28,21 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show, words
 from relay.settings import Settings, parsers
 
-ANY_ADDRESS = ("0.0.0.0", "::")  # noqa: S104 - compared with, not listened on
+ANY_ADDRESS = ("0.0.0.0", "::")  # noqa: S104 - only compared, never bound
 
 MOST_PROCESSES = 64
 
 NO_SCREEN = ("dumb", "unknown", "")
-"""Terminals on which nothing can be shown anew in the same place."""
+"""Values of TERM that cannot redraw the screen."""
 
 
 class _Address(click.ParamType[str]):
-    """Where metrics are served; the path may be there or not."""
+    """A URL that serves metrics, with or without the /metrics path."""
 
     name = "url"
 
     def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> str:
-        """The address without the path."""
+        """Return the URL without /metrics."""
         try:
             return parsers.BASE_URL.parse(value).removesuffix("/metrics")
         except ValueError:
@@ -53,34 +53,38 @@ class _Address(click.ParamType[str]):
     "top",
     epilog=example("relay top", "relay top --once --metrics http://127.0.0.1:8080 --metrics http://127.0.0.1:9091"),
 )
-@click.option("--every", type=Finite(0.2, 60), default=2.0, show_default=True, help="Seconds between looks.")
-@click.option("--once", is_flag=True, help="Look twice, so many seconds apart, print one overview and end.")
+@click.option("--every", type=Finite(0.2, 60), default=2.0, show_default=True, help="Seconds between refreshes.")
+@click.option("--once", is_flag=True, help="Take two samples, --every seconds apart, print one overview and exit.")
 @click.option(
     "--metrics",
     "urls",
     type=_Address(),
     metavar="URL",
     multiple=True,
-    help="Where a gateway or dispatcher serves /metrics; once for each of them. Without it: RELAY_URL, and the port of"
-    " RELAY_METRICS_BIND.",
+    help=(
+        "Metrics URL of a gateway or dispatcher. Repeatable. Defaults to RELAY_URL and the port of RELAY_METRICS_BIND."
+    ),
 )
 @json_option
 @text_option
 @click.pass_obj
 def command(streams: Streams, every: float, once: bool, urls: tuple[str, ...]) -> int:
-    """Show the overview, live: the three signals with their verdict, normal range and marks; events accepted and
-    delivered per second, how late and how many deliveries are, what gates defer, open breakers, dead letters of each
-    consumer, p99 of ingest and delivery.
+    """Show a live overview of Relay's health and throughput.
 
-    The signals are those of GET /v1/signals at RELAY_URL, with RELAY_API_KEY; where that is refused or not answered, it
-    says why and goes on without them. For the rest it asks the processes themselves, by one GET /metrics each per look;
-    rates and p99 are of the last 20 seconds. A dash is what nobody says now. q ends it. On a pipe, or with --json, it
-    is --once: then the exit code is 1 if a process is away.
+    Shows the three health signals with their status, normal range and thresholds. Also shows events accepted and
+    delivered per second, queue lag and depth, deferrals, open circuit breakers, dead letters per endpoint, and p99
+    ingest and delivery latency.
+
+    The signals come from GET /v1/signals at RELAY_URL, using RELAY_API_KEY. If that request fails, the overview shows
+    why and continues without them. Everything else comes from each process's /metrics. Rates and percentiles cover the
+    last 20 seconds. A dash means that no process reports the value.
+
+    Press q to quit. Piping the output or passing --json implies --once, which exits with 1 if a process is unreachable.
     """
     settings = read_settings()
     named = list(dict.fromkeys(urls)) or _usual(settings)
     if len(named) > MOST_PROCESSES:
-        raise click.UsageError(f"More than {MOST_PROCESSES} processes are Prometheus's to watch.")
+        raise click.UsageError(f"Cannot watch more than {MOST_PROCESSES} processes. Use Prometheus instead.")
     sources = [Source(url) for url in named]
     with scraper(named) as relay, connect(settings, WHOLE_SECONDS) as api:
         signals = follow_signals(api)
@@ -93,7 +97,7 @@ def command(streams: Streams, every: float, once: bool, urls: tuple[str, ...]) -
 
 
 def _usual(settings: Settings) -> list[str]:
-    """Gateway and dispatcher as one machine runs them; a dispatcher that listens everywhere is where the gateway is."""
+    """Return the gateway and dispatcher URLs for one machine. A wildcard bind address uses the gateway's host."""
     bind = settings.metrics_bind
     host = (urlsplit(settings.url).hostname or "") if bind.host in ANY_ADDRESS else bind.host
     return [settings.url, f"http://[{host}]:{bind.port}" if ":" in host else f"http://{host}:{bind.port}"]
@@ -116,14 +120,16 @@ def _print(seen: Overview, signals: Signals, streams: Streams) -> int:
     else:
         show(streams, *signals.shown(), *shown(seen))
     for url, fault in seen.away.items():
-        streams.note(f"{url} is away: {fault}; start it, or name those that run with --metrics")
+        streams.note(
+            f"Cannot read metrics from {url}: {fault}. Start the process, or list the running ones with --metrics."
+        )
     return FAILED if seen.away else DONE
 
 
 def _watch(
     relay: Scraper, signals: Iterator[Signals], sources: Sequence[Source], every: float, streams: Streams
 ) -> None:
-    """Look again and again until a q, or a signal."""
+    """Refresh the screen until the user presses q or a signal arrives."""
     with (
         streams.written() as out,
         keyboard() as keys,
@@ -133,7 +139,9 @@ def _watch(
     ):
         while True:
             three, seen = next(signals), _look(relay, sources)
-            head = words(f"relay top  {datetime.now().astimezone():%H:%M:%S}  every {every:g} s, q ends it", "bold")
+            head = words(
+                f"relay top  {datetime.now().astimezone():%H:%M:%S}  every {every:g} s, press q to quit", "bold"
+            )
             live.update(Group(head, words(""), *three.shown(), *shown(seen)), refresh=True)
             if keys.quits_within(every):
                 return

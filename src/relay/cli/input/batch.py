@@ -1,7 +1,6 @@
-"""Many events from one file: a JSON array, or a JSON document a line.
+"""Send many events from a JSON array or a JSON lines file, split across requests.
 
-Owns how the file is cut into requests, and what became of each event. Invariant: an event goes out as the bytes that
-stand in the file, and the exit code says whether every one of them was accepted.
+Each event is sent byte for byte. The command fails unless every event is accepted.
 """
 
 from __future__ import annotations
@@ -21,10 +20,10 @@ from relay.cli.output.streams import Streams
 PATH = "/v1/events/batch"
 
 MOST_EVENTS = 1_000
-"""In one request."""
+"""Maximum events per request."""
 
 MOST_BYTES = 8 * 1024 * 1024
-"""In one request, unless one event alone has more: half of what a gateway takes by default."""
+"""Maximum bytes per request, unless a single event is larger. This is half of the gateway's default limit."""
 
 _HEADERS = {"content-type": "application/json"}
 _SHOWN = 20
@@ -34,7 +33,7 @@ _array = msgspec.json.Decoder(list[msgspec.Raw])
 
 
 def send_batch(relay: Client, text: bytes, streams: Streams) -> None:
-    """Post all events of the text, in their order. Raises `CommandFailed` if one was not accepted, or `UsageError`."""
+    """Send the events in order. Raise `UsageError` for invalid JSON, or `CommandFailed` if any is not accepted."""
     requests = list(_requests(_events(text)))
     total = sum(len(events) for events in requests)
     results: list[dict[str, Any]] = []
@@ -52,12 +51,12 @@ def send_batch(relay: Client, text: bytes, streams: Streams) -> None:
 
 
 def _events(text: bytes) -> Sequence[bytes]:
-    """The events, each as its bytes. Raises `UsageError`."""
+    """Return the raw bytes of each event. Raise `UsageError` for invalid JSON."""
     if text.lstrip(_BLANK).startswith(b"["):
         try:
             return [bytes(event) for event in _array.decode(text)]
         except (msgspec.DecodeError, RecursionError) as fault:
-            raise click.UsageError(f"The file is no JSON array: {fault}.") from fault
+            raise click.UsageError(f"The file is not a valid JSON array: {fault}.") from fault
     events = []
     for number, line in enumerate(text.split(b"\n"), start=1):
         event = line.strip(_BLANK)
@@ -68,11 +67,11 @@ def _events(text: bytes) -> Sequence[bytes]:
 
 
 def _check(event: bytes, number: int) -> None:
-    """A line that is no document would spoil the request for all others. Raises `UsageError`."""
+    """Raise `UsageError` if the line is not JSON, because it would invalidate the whole request."""
     try:
         json.loads(event)
     except (ValueError, RecursionError) as fault:
-        raise click.UsageError(f"Line {number} is no JSON ({fault}): nothing was sent.") from fault
+        raise click.UsageError(f"Line {number} is not valid JSON ({fault}). Nothing was sent.") from fault
 
 
 def _requests(events: Sequence[bytes], *, max_bytes: int = MOST_BYTES) -> Iterator[list[bytes]]:
@@ -90,21 +89,21 @@ def _requests(events: Sequence[bytes], *, max_bytes: int = MOST_BYTES) -> Iterat
 
 def _halfway(results: list[dict[str, Any]], total: int, fault: CommandFailed) -> str:
     accepted = sum("error" not in result for result in results)
-    return f"of the first {len(results)} of {total} events {accepted} are accepted, then: {fault}"
+    return f"Stopped after {len(results)} of {total} events ({accepted} accepted): {fault}"
 
 
 def _tell(results: list[dict[str, Any]], streams: Streams) -> None:
     refused = [(number, each["error"]) for number, each in enumerate(results, start=1) if "error" in each]
     accepted = len(results) - len(refused)
     if not refused:
-        streams.done(f"{accepted} events are accepted")
+        streams.done(f"{accepted} events were accepted")
     if streams.json:
         streams.document({"data": results})
     else:
-        streams.line(f"{accepted} accepted, {len(refused)} refused")
+        streams.line(f"{accepted} accepted, {len(refused)} rejected")
     if refused:
         told = [f"event {number}: {_why(error)}" for number, error in refused[:_SHOWN]]
-        left = [f"and {len(refused) - _SHOWN} more; --json has them all"] if len(refused) > _SHOWN else []
+        left = [f"and {len(refused) - _SHOWN} more. Use --json to see all of them."] if len(refused) > _SHOWN else []
         raise CommandFailed("\n".join([*told, *left]))
 
 

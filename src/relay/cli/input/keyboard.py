@@ -1,8 +1,4 @@
-"""The keys of a person who watches.
-
-Owns the mode of the terminal while somebody does. Invariant: the terminal is as it was when the watching ends, also by
-a signal.
-"""
+"""Read single key presses. The terminal mode is restored afterward, even on a signal."""
 
 from __future__ import annotations
 
@@ -19,17 +15,17 @@ from contextlib import contextmanager
 from types import FrameType
 
 _QUIT = (b"q", b"Q", b"\x04", b"")
-"""Ctrl-D and a terminal that is gone are as good as a q."""
+"""Ctrl-D and a closed terminal also quit."""
 
 
 class Keyboard:
-    """Keys from this descriptor; None where nobody types."""
+    """Key presses from a file descriptor, which is None if stdin is not a terminal."""
 
     def __init__(self, descriptor: int | None) -> None:
         self._descriptor = descriptor
 
     def quits_within(self, seconds: float) -> bool:
-        """Wait so long; answers at once if a q comes."""
+        """Wait up to `seconds`, and return True as soon as the user quits."""
         until = time.monotonic() + seconds
         while (left := until - time.monotonic()) > 0:
             if self._descriptor is None:
@@ -41,7 +37,7 @@ class Keyboard:
 
 @contextmanager
 def keyboard() -> Iterator[Keyboard]:
-    """Take keys one by one and unseen inside the block. SIGTERM and SIGHUP end it as Ctrl-C does."""
+    """Read keys unbuffered and without echo inside the block. SIGTERM and SIGHUP act like Ctrl-C."""
     before = {number: signal.signal(number, _interrupt) for number in (signal.SIGTERM, signal.SIGHUP)}
     try:
         if not sys.stdin.isatty():
@@ -53,7 +49,7 @@ def keyboard() -> Iterator[Keyboard]:
             tty.setcbreak(descriptor)
             yield Keyboard(descriptor)
         finally:
-            with contextlib.suppress(termios.error):  # a terminal that is gone needs no mode
+            with contextlib.suppress(termios.error):  # The terminal may already be closed.
                 termios.tcsetattr(descriptor, termios.TCSADRAIN, mode)
     finally:
         for number, handler in before.items():

@@ -1,7 +1,4 @@
-"""Options and help that several commands share.
-
-Owns `--json`, `--text`, numbers and the shape of an example in a command's help.
-"""
+"""Options and help formatting that several commands share."""
 
 from __future__ import annotations
 
@@ -17,10 +14,10 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 class Finite(click.FloatRange):
-    """A number in a range. Click's own lets `nan` into every range, and `inf` into one without an end."""
+    """A finite number in a range. Click's `FloatRange` accepts `nan` in any range and `inf` in an unbounded one."""
 
     def convert(self, value: float, param: click.Parameter | None, ctx: click.Context | None) -> float:
-        """The number. Raises `click.BadParameter`."""
+        """Return the number. Raise `click.BadParameter` if it is out of range or not finite."""
         number: float = super().convert(value, param, ctx)
         if not isfinite(number):
             self.fail(f"{value} is not a finite number.", param, ctx)
@@ -28,24 +25,29 @@ class Finite(click.FloatRange):
 
 
 def json_option(command: F) -> F:
-    """Add `--json`: output for a program although stdout is a terminal."""
+    """Add `--json`, which forces JSON output on a terminal."""
 
     def choose(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:
         if wanted:
-            ctx.find_object(Streams).json_asked = True  # type: ignore[union-attr]  # main puts it there
+            ctx.find_object(Streams).json_asked = True  # type: ignore[union-attr] # main() always provides it
 
     option = click.option(
-        "--json", is_flag=True, expose_value=False, is_eager=True, callback=choose, help="Print JSON on a terminal too."
+        "--json",
+        is_flag=True,
+        expose_value=False,
+        is_eager=True,
+        callback=choose,
+        help="Print JSON, even on a terminal.",
     )
     return option(command)
 
 
 def text_option(command: F) -> F:
-    """Add `--text`: output for a person although stdout is no terminal."""
+    """Add `--text`, which forces human-readable output when stdout is not a terminal."""
 
     def choose(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:
         if wanted:
-            ctx.find_object(Streams).text_asked = True  # type: ignore[union-attr]  # main puts it there
+            ctx.find_object(Streams).text_asked = True  # type: ignore[union-attr] # main() always provides it
 
     option = click.option(
         "--text",
@@ -53,18 +55,18 @@ def text_option(command: F) -> F:
         expose_value=False,
         is_eager=True,
         callback=choose,
-        help="Draw on a pipe too, in plain lines of 80 columns, or as many as COLUMNS says.",
+        help="Print text, even when piped. The width is COLUMNS, or 80 by default.",
     )
     return option(command)
 
 
 def example(*lines: str) -> str:
-    """The end of a command's help. Lines stay as they are, ready to be pasted."""
+    """Format example commands as a help epilog that click does not rewrap."""
     return "\b\nExample:\n" + "\n".join(f"  {line}" for line in lines)
 
 
 def pairs(texts: Iterable[str], separator: str, what: str) -> dict[str, str]:
-    """Read `NAME<separator>VALUE` texts. Raises `click.BadParameter` for one without the separator."""
+    """Parse `NAME<separator>VALUE` strings. Raise `click.BadParameter` if the name or separator is missing."""
     read = {}
     for text in texts:
         name, found, value = text.partition(separator)
@@ -75,8 +77,8 @@ def pairs(texts: Iterable[str], separator: str, what: str) -> dict[str, str]:
 
 
 def workers_option(command: F) -> F:
-    """Add `--workers`: how many processes of a kind."""
+    """Add `--workers`."""
     option = click.option(
-        "--workers", type=click.IntRange(1, 64), metavar="N", help="Worker processes of each kind [RELAY_WORKERS]."
+        "--workers", type=click.IntRange(1, 64), metavar="N", help="Worker processes per service [RELAY_WORKERS]."
     )
     return option(command)

@@ -1,7 +1,4 @@
-"""Settings for a command.
-
-Owns turning their faults into the command's. Invariant: all faults are told, and the exit code says wrong usage.
-"""
+"""Load settings for a command. All invalid settings are reported together as a usage error."""
 
 from __future__ import annotations
 
@@ -18,7 +15,7 @@ NOTHING: Mapping[str, str] = MappingProxyType({})
 def read_settings(
     *, command_line: Mapping[str, str] = NOTHING, command_defaults: Mapping[str, str] = NOTHING
 ) -> Settings:
-    """The settings of this process. Raises `CommandFailed`."""
+    """Load this process's settings. Raise `CommandFailed` if any are invalid."""
     try:
         return read(os.environ, command_line=command_line, command_defaults=command_defaults)
     except SettingsError as fault:

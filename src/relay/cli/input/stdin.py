@@ -1,7 +1,4 @@
-"""What comes in by stdin, and who sits at it.
-
-Owns reading it, and the question whether there is somebody to ask. Invariant: a command that waits for input says so.
-"""
+"""Read stdin and prompt for confirmation. A command that is waiting for input says so."""
 
 from __future__ import annotations
 
@@ -17,28 +14,28 @@ from relay.cli.output.streams import Streams
 STDIN = 0
 
 PATIENCE_SECONDS = 1.0
-"""How long input may be silent at first before a person is told what is waited for."""
+"""How long to wait for the first input before printing a hint."""
 
 
 def read_stdin(streams: Streams) -> bytes:
-    """All of stdin. Raises `OSError`."""
+    """Read all of stdin. Raise `OSError` on failure."""
     with open(STDIN, "rb", closefd=False) as stdin:
         if not select.select([stdin], [], [], PATIENCE_SECONDS)[0]:
-            streams.note("waiting for input on stdin: end it with Ctrl-D, or redirect it from a file or /dev/null")
+            streams.note("Waiting for input on stdin. Press Ctrl-D to finish, or redirect from a file or /dev/null.")
         return stdin.read()
 
 
 def is_fed() -> bool:
-    """Whether stdin is a file or a pipe, and so may hold something: no terminal, and not /dev/null."""
+    """Return whether stdin is a file, pipe or socket rather than a terminal or /dev/null."""
     mode = os.fstat(STDIN).st_mode
     return stat.S_ISREG(mode) or stat.S_ISFIFO(mode) or stat.S_ISSOCK(mode)
 
 
 def has_somebody() -> bool:
-    """Whether a person can be asked."""
+    """Return whether stdin is a terminal."""
     return sys.stdin is not None and sys.stdin.isatty()
 
 
 def agrees(question: str) -> bool:
-    """Ask the person at the terminal, on stderr, so that stdout holds the output alone."""
+    """Ask for confirmation on stderr, so that stdout contains only the command's output."""
     return click.confirm(question, err=True)

@@ -1,7 +1,6 @@
-"""Why something waits, and which command opens the way: an endpoint's lane in a sentence.
+"""Explain why an endpoint is blocked, based on the API's JSON.
 
-Owns the commands in it and the looking. Works on the JSON of the API. Invariant: where only a person can help, the
-sentence says with which command.
+If an operator must act, the explanation includes the command to run.
 """
 
 from __future__ import annotations
@@ -18,41 +17,41 @@ from relay.cli.output.streams import Streams
 from relay.web.story.limits import lane_note
 
 MOST_LANES = 5
-"""How many endpoints are looked at; of more the rest is passed over."""
+"""Maximum number of blocked endpoints to fetch and explain."""
 
 _MOVES_BY_ITSELF = (None, "retry", "ack")
 _NOT_FOUND = 404
 
 
 class Commands:
-    """What a person does, as commands."""
+    """The CLI commands that explanations suggest."""
 
     def redrive(self, receipt: Mapping[str, Any], consumer: str | None) -> str:
-        """To send an event again, to one consumer or (None) to all who have not acked it."""
+        """Return the command that re-drives an event to one endpoint, or to all unacknowledged ones for None."""
         to = "" if consumer is None else f" --consumer {shlex.quote(consumer)}"
         return f"`relay redrive {receipt['receipt_id']}{to}`"
 
     def discard(self, delivery: Mapping[str, Any]) -> str:
-        """To give a dead letter up, with those like it; the command asks first where there are several."""
+        """Return the command that discards dead letters with this delivery's endpoint and reason."""
         return f"`relay dlq discard --consumer {shlex.quote(delivery['consumer'])} --reason {delivery['reason']}`"
 
     def resume(self, delivery: Mapping[str, Any]) -> str:
-        """To let the endpoint of a delivery go on."""
+        """Return the command that resumes this delivery's endpoint."""
         return resume_command(delivery["consumer"])
 
 
 def resume_command(name: str) -> str:
-    """What resumes an endpoint."""
+    """Return the command that resumes an endpoint."""
     return f"`relay endpoints resume {shlex.quote(name)}`"
 
 
 def note_of(endpoint: Mapping[str, Any]) -> str | None:
-    """What keeps everything for this endpoint waiting, until when or until which command; None if nothing does."""
+    """Explain why the endpoint is blocked and what unblocks it. Return None if it is not blocked."""
     return lane_note(endpoint, resume_command(endpoint["name"]))
 
 
 def lane_notes(relay: Client, deliveries: Iterable[Mapping[str, Any]]) -> Iterator[str]:
-    """What keeps those of the deliveries waiting that stand before a closed gate, a sentence for each endpoint."""
+    """Yield one explanation for each blocked endpoint among the pending deliveries."""
     waiting = [each for each in deliveries if each["status"] == "pending"]
     lanes = dict.fromkeys(each["endpoint_id"] for each in waiting if each["waiting_for"] not in _MOVES_BY_ITSELF)
     for lane in list(lanes)[:MOST_LANES]:
@@ -64,15 +63,15 @@ def lane_notes(relay: Client, deliveries: Iterable[Mapping[str, Any]]) -> Iterat
 
 @contextmanager
 def in_passing(streams: Streams) -> Iterator[None]:
-    """Look at what something waits for after it is done: if that cannot be seen, it is said, and done is done."""
+    """Print a note instead of failing if a follow-up lookup fails after the change has succeeded."""
     try:
         yield
     except CommandFailed as trouble:
-        streams.note(f"done, but what it waits for could not be looked at: {trouble}")
+        streams.note(f"The command succeeded, but a follow-up status check failed: {trouble}")
 
 
 def find_endpoint(relay: Client, endpoint_id: str) -> dict[str, Any] | None:
-    """The endpoint; None if it was removed. Raises `CommandFailed`."""
+    """Return the endpoint, or None if it was removed. Raise `CommandFailed`."""
     try:
         found: dict[str, Any] = relay.call("GET", f"/v1/endpoints/{quote(endpoint_id, safe='')}")
     except Refused as refusal:

@@ -1,18 +1,17 @@
-"""Text that came from elsewhere, made fit to be shown.
-
-Owns what counts as harmless. Invariant: what `printable` answers is one line and cannot steer a terminal.
-"""
+"""Escape untrusted text so that it stays on one line and cannot control the terminal."""
 
 from __future__ import annotations
 
 import unicodedata
 
 _STEERS_NOTHING = "\u200c\u200d"
-"""Joiners: format characters of which words and emoji are made, unlike those that turn the direction of writing."""
+"""Zero-width joiners and non-joiners are needed in words and emoji. Other format characters, such as bidi overrides,
+are escaped.
+"""
 
 
 def printable(text: str) -> str:
-    """Text on one line, with what could steer a terminal or deceive a reader as escapes."""
+    """Escape line breaks, control characters and misleading format characters."""
     if text.isascii() and text.isprintable():
         return text
     return "".join(letter if _is_harmless(letter) else _escaped(letter) for letter in text)

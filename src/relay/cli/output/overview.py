@@ -1,7 +1,6 @@
-"""The overview: how much comes in and goes out, how late it is, and what stands still.
+"""Compute and render the `relay top` overview from scraped metrics. This module does no I/O.
 
-Owns which numbers are shown, how they are made of what the processes serve, and how they look. Pure. Invariant: a
-number is shown only while whoever knows it answers; an absent one is a dash and never a zero.
+A value is shown only while a process reports it. A missing value is a dash, never a zero.
 """
 
 from __future__ import annotations
@@ -22,29 +21,29 @@ from relay.observability.metrics.parser import Reading, Series, grown, quantile
 from relay.web.story.durations import span
 
 WINDOW_SECONDS = 20.0
-"""Rates and quantiles are those of so long, or of the two last looks if these are further apart."""
+"""Window for rates and quantiles. It always includes at least the last two samples."""
 
 MOST_CONSUMERS = 10
-"""Consumers that have a line; those with the most news come first."""
+"""Maximum number of endpoints listed. Those with the most new dead letters come first."""
 
 
 class Source:
-    """One process that serves its numbers, and what it said lately. `fault` tells why it said nothing last time."""
+    """Recent metric samples from one process. `error` says why the last scrape failed."""
 
     def __init__(self, url: str) -> None:
         self.url = url
-        self.fault: str | None = "it was not asked yet"
+        self.fault: str | None = "not scraped yet"
         self.died: Counter[str] = Counter()
         self._looks: deque[tuple[float, Reading]] = deque()
         self._last: Reading | None = None
 
     @property
     def now(self) -> Reading | None:
-        """What it says now; None while it does not answer."""
+        """Return the latest sample, or None while the process is unreachable."""
         return self._looks[-1][1] if self._looks else None
 
     def said(self, at: float, reading: Reading) -> None:
-        """It answered at this moment (monotonic seconds)."""
+        """Record a sample taken at the monotonic time `at`."""
         if self._last is not None:
             before = self._last.of(definitions.DLQ_INFLOW)
             for labels, count in grown(before, reading.of(definitions.DLQ_INFLOW)).items():
@@ -55,16 +54,16 @@ class Source:
             self._looks.popleft()
 
     def away(self, fault: str) -> None:
-        """It did not answer. Its rates begin anew after that, but what died meanwhile is counted."""
+        """Record a failed scrape. Rates restart afterward, but dead letters added during the gap are still counted."""
         self.fault = fault
         self._looks.clear()
 
     def seconds(self) -> float:
-        """How long the window is that the growth is of; 0 before the second answer."""
+        """Return the length of the sampled window, which is 0 until there are two samples."""
         return self._looks[-1][0] - self._looks[0][0] if self._looks else 0.0
 
     def growth(self, metric: Metric, *, buckets: bool = False) -> Counter[tuple[str, ...]]:
-        """By how much each series of a metric grew in the window."""
+        """Return the increase of each of a metric's series over the window."""
         total: Counter[tuple[str, ...]] = Counter()
         readings = [reading for _, reading in self._looks]
         for before, after in pairwise(readings):
@@ -78,7 +77,7 @@ def _series(reading: Reading, metric: Metric, buckets: bool) -> Series:
 
 @dataclass(frozen=True)
 class Dead:
-    """A consumer's dead letters: how many wait for a person, and how many came since the watching began."""
+    """An endpoint's dead letters: the current total, and the number added since `relay top` started."""
 
     consumer: str
     waiting: int
@@ -87,7 +86,7 @@ class Dead:
 
 @dataclass(frozen=True)
 class Overview:
-    """What is shown. None where nobody says; rates are per second, times in seconds."""
+    """The values shown by `relay top`. A value is None if no process reports it."""
 
     accepted_per_second: float | None
     delivered_per_second: float | None
@@ -102,7 +101,7 @@ class Overview:
     away: Mapping[str, str] = field(default_factory=dict)
 
     def document(self) -> dict[str, object]:
-        """The same for a program; what is above every bound of its histogram is null."""
+        """Return the JSON form. A quantile above the histogram's highest bucket becomes null."""
         return {name: _finite(value) for name, value in asdict(self).items()}
 
 
@@ -111,7 +110,7 @@ def _finite(value: object) -> object:
 
 
 def overview(sources: Sequence[Source]) -> Overview:
-    """The numbers of all processes together."""
+    """Aggregate the metrics of all processes."""
     return Overview(
         accepted_per_second=_total_rate(sources, definitions.JOURNAL_COMMIT),
         delivered_per_second=_total_rate(sources, definitions.DELIVERY),
@@ -132,7 +131,7 @@ def _who_say(sources: Iterable[Source], metric: Metric) -> list[Source]:
 
 
 def _rates(sources: Sequence[Source], metric: Metric) -> dict[str, float] | None:
-    """Growth per second of each series, by its first label."""
+    """Return each series' increase per second, keyed by its first label."""
     saying = [each for each in _who_say(sources, metric) if each.seconds() > 0]
     if not saying:
         return None
@@ -183,7 +182,7 @@ def _breakers(sources: Sequence[Source]) -> list[str] | None:
 
 
 def _dead(sources: Sequence[Source]) -> list[Dead] | None:
-    """Consumers with dead letters, those with the most new ones first."""
+    """Return the endpoints that have dead letters, those with the most new ones first."""
     waiting = _whole(_summed(sources, definitions.DLQ_DEPTH))
     if waiting is None:
         return None
@@ -198,21 +197,21 @@ def _dead(sources: Sequence[Source]) -> list[Dead] | None:
 
 
 def shown(seen: Overview) -> Iterator[RenderableType]:
-    """The overview for a person, fit for any width."""
+    """Render the overview for a terminal of any width."""
     for url, fault in seen.away.items():
-        yield words(f"! {url} is away: {fault}; what it knows is a dash", "bold red")
+        yield words(f"! Cannot read metrics from {url}: {fault}. Its values are shown as dashes.", "bold red")
     depth = None if seen.depth is None else ", ".join(f"{count:,} {name}" for name, count in seen.depth.items())
     yield facts(
         [
             ("accepted", _per_second(seen.accepted_per_second)),
             ("delivered", _per_second(seen.delivered_per_second)),
-            ("p99 of ingest", _seconds(seen.ingest_p99_seconds)),
-            ("p99 of delivery", _seconds(seen.delivery_p99_seconds)),
-            ("late by", _seconds(seen.late_seconds)),
+            ("ingest p99", _seconds(seen.ingest_p99_seconds)),
+            ("delivery p99", _seconds(seen.delivery_p99_seconds)),
+            ("queue lag", _seconds(seen.late_seconds)),
             ("oldest open, all tenants", _seconds(seen.oldest_open_receipt_seconds)),
             ("deliveries", depth),
             ("deferred", _deferred(seen.deferred_per_second)),
-            ("open breakers", _listed(seen.open_breakers)),
+            ("open circuit breakers", _listed(seen.open_breakers)),
         ]
     )
     yield Text("")
@@ -226,7 +225,7 @@ def _per_second(rate: float | None) -> str | None:
 def _seconds(seconds: float | None) -> str | None:
     if seconds is None:
         return None
-    return "longer than it is measured" if isinf(seconds) else span(seconds * 1000)
+    return "above the highest bucket" if isinf(seconds) else span(seconds * 1000)
 
 
 def _deferred(rates: Mapping[str, float] | None) -> str | None:
@@ -246,13 +245,13 @@ def _letters(dead: Sequence[Dead] | None) -> Iterator[RenderableType]:
     if dead is None:
         yield words("dead letters  -")
     elif not dead:
-        yield words("no consumer has dead letters; events with no route: relay dlq list")
+        yield words("No endpoint has dead letters. For unrouted events, run: relay dlq list")
     else:
-        # no gauge says how many events with no route wait
+        # No gauge reports the number of unrouted events.
         rows = [
             (each.consumer, each.waiting, each.came) if each.consumer else ("(no route)", None, each.came)
             for each in dead[:MOST_CONSUMERS]
         ]
-        yield table(("dead letters of", "waiting", "came while watching"), rows)
+        yield table(("endpoint", "dead letters", "new since start"), rows)
         if len(dead) > MOST_CONSUMERS:
-            yield words(f"and {len(dead) - MOST_CONSUMERS} more consumers: relay dlq list")
+            yield words(f"and {len(dead) - MOST_CONSUMERS} more endpoints: relay dlq list")

@@ -1,7 +1,6 @@
-"""How far long work has come, for a person who waits for it.
+"""Progress bars for long operations.
 
-Owns the bar, on stderr so that stdout holds the output alone. Invariant: without a person to see it nothing is drawn,
-and a bar that cannot be drawn stops no work.
+Bars go to stderr, and only if it is a terminal. A failure to draw one never interrupts the work.
 """
 
 from __future__ import annotations
@@ -17,7 +16,7 @@ from relay.cli.output.streams import Streams
 
 
 class Progress:
-    """A bar for so many steps, None if nobody knows how many; work of `short` steps at most shows none."""
+    """A progress bar. `steps` is None if the total is unknown. No bar is shown for `threshold` steps or fewer."""
 
     def __init__(self, streams: Streams, what: str, steps: int | None, *, short: int) -> None:
         out = streams.for_progress() if steps is None or steps > short else None
@@ -29,14 +28,14 @@ class Progress:
             self._task = self._bar.add_task(what, total=steps)
 
     def __enter__(self) -> Self:
-        """Draw it."""
+        """Show the bar."""
         if self._bar is not None:
             with contextlib.suppress(OSError):
                 self._bar.start()
         return self
 
     def to(self, step: int) -> None:
-        """So many steps are done."""
+        """Set the number of completed steps."""
         if self._bar is not None:
             with contextlib.suppress(OSError):
                 self._bar.update(self._task, completed=step, refresh=True)
@@ -44,14 +43,14 @@ class Progress:
     def __exit__(
         self, kind: type[BaseException] | None, fault: BaseException | None, trace: TracebackType | None
     ) -> None:
-        """Take it away."""
+        """Remove the bar."""
         if self._bar is not None:
             with contextlib.suppress(OSError):
                 self._bar.stop()
 
 
 class LateBar:
-    """A bar that is drawn once the number of steps is known."""
+    """A progress bar that appears once the total is known."""
 
     def __init__(self, streams: Streams, what: str, *, short: int) -> None:
         self._streams = streams
@@ -60,12 +59,12 @@ class LateBar:
         self._progress: Progress | None = None
 
     def tell(self, done: int, total: int) -> None:
-        """So many steps of so many are done."""
+        """Set the number of completed steps, creating the bar on the first call."""
         if self._progress is None:
             self._progress = Progress(self._streams, self._what, total, short=self._short).__enter__()
         self._progress.to(done)
 
     def close(self) -> None:
-        """Take it away."""
+        """Remove the bar."""
         if self._progress is not None:
             self._progress.__exit__(None, None, None)

@@ -1,8 +1,4 @@
-"""Receipts as a person reads them: a line in a list, a headline, a moment of the story.
-
-Owns these and the question whether anything can still happen by itself. Works on the JSON of the API. The whole
-story is drawn by `story`.
-"""
+"""Render receipts from the API's JSON as list rows, headlines and timeline entries. See `story` for the full view."""
 
 from __future__ import annotations
 
@@ -22,24 +18,24 @@ _STYLES = {"delivered": "green", "dead": "red", "in_flight": "yellow", "pending"
 
 
 def status(delivery: Mapping[str, Any]) -> Text:
-    """How a delivery stands, in its colour; a dead letter that a person gave up is told from one that waits."""
+    """Return a delivery's colored status, marking dead letters that were discarded."""
     text = "dead, discarded" if delivery.get("discarded_at") else delivery["status"]
     return words(text, _STYLES.get(delivery["status"], ""))
 
 
 def _standing(receipt: Receipt) -> Text:
-    """Open or closed, and why or how."""
+    """Return the receipt's state with its outcome or reason."""
     why = _outcome(receipt) or receipt.get("reason")
     return words(f"{receipt['state']}: {why}" if why else receipt["state"], _STYLES.get(receipt["state"], ""))
 
 
 def _outcome(receipt: Receipt) -> str:
-    """How it closed, beside the word that it did; empty while it is open."""
+    """Return the outcome without its `closed_` prefix, or an empty string for an open receipt."""
     return str(receipt["outcome"] or "").removeprefix("closed_")
 
 
 def summary(receipts: Iterable[Receipt]) -> RenderableType:
-    """A list of receipts, a line each."""
+    """Render a table with one row per receipt."""
     columns = ("received", "receipt", "type", "deliveries", "state", "not delivered")
     rows = [
         (
@@ -56,7 +52,7 @@ def summary(receipts: Iterable[Receipt]) -> RenderableType:
 
 
 def _undelivered(receipt: Receipt) -> str:
-    """How many deliveries are dead, and how many wait for what: a retry comes by itself, a dead letter does not."""
+    """Count undelivered deliveries by status and wait reason, to distinguish retries from dead letters."""
     kinds = Counter(_kind(each) for each in receipt["deliveries"] if each["status"] != "delivered")
     return ", ".join(f"{count} {kind}" for kind, count in kinds.items())
 
@@ -68,7 +64,7 @@ def _kind(delivery: Mapping[str, Any]) -> str:
 
 
 def headline(receipt: Receipt) -> Text:
-    """Which event it is and how it stands."""
+    """Render the receipt's ID, event type and state."""
     outcome = _outcome(receipt)
     state = outcome or receipt["state"]
     if receipt.get("reason"):
@@ -83,7 +79,7 @@ def headline(receipt: Receipt) -> Text:
 
 
 def line(entry: Mapping[str, Any]) -> Text:
-    """One line of the timeline: boundary, what, milliseconds since the request arrived, to whom."""
+    """Render a timeline entry: stage, description, milliseconds since the request arrived, and endpoint."""
     what = str(entry["what"]).replace("_", " ")
     return Text.assemble(
         words(f"  {entry['boundary']}", "bold cyan"),
@@ -94,13 +90,12 @@ def line(entry: Mapping[str, Any]) -> Text:
 
 
 def is_settled(receipt: Receipt) -> bool:
-    """Whether nothing more will happen unless a person does something: it is closed, or all that is left is dead or
-    held until its endpoint is resumed."""
+    """Return whether the receipt is closed, or all of its remaining deliveries are dead-lettered or on hold."""
     if receipt["state"] == "closed":
         return True
     return all(delivery["status"] in ("delivered", "dead") or is_held(delivery) for delivery in receipt["deliveries"])
 
 
 def is_held(delivery: Mapping[str, Any]) -> bool:
-    """Whether it waits for a person: its endpoint is paused, or disabled by its own answer."""
+    """Return whether the delivery is on hold because its endpoint is paused or disabled."""
     return bool(delivery["status"] == "pending" and delivery["waiting_for"] == PAUSED)

@@ -1,7 +1,6 @@
-"""The three signals on a terminal, each with its verdict, its normal range and its marks.
+"""Fetch and render the three health signals with their status, normal range and thresholds.
 
-Owns the call and the table; the words are those of the console. Invariant: where the signals cannot be had that is
-said with its cause, and ends nothing.
+The labels are shared with the console. If the signals are unavailable, the reason is shown and the command continues.
 """
 
 from __future__ import annotations
@@ -19,38 +18,39 @@ from relay.web.story import signals as story
 from relay.web.story.signals import Json
 
 MOST_CONSUMERS = 5
-"""Consumers whose inflow has a line, those that page or warn first: a screen does not scroll."""
+"""Maximum number of endpoints listed, because the screen does not scroll. The most severe come first."""
 
 _THREE = ("commit_latency", "oldest_open_receipt", "dead_letter_inflow")
-_COLUMNS = ("signal", "verdict", "now", "normal", "warn", "page")
+_COLUMNS = ("signal", "status", "now", "normal", "warning", "critical")
 _STYLES = {"normal": "green", "warn": "bold yellow", "page": "bold red"}
 _INFLOW = "Dead letters, 15 min"
 
 
 @dataclass(frozen=True)
 class Signals:
-    """The three as the API tells them, or why they are missing."""
+    """The signals returned by the API, or the reason that they are unavailable."""
 
     told: Json | None = None
     missing: str | None = None
 
     def document(self) -> dict[str, object]:
-        """The same for a program."""
+        """Return the JSON form."""
         return {"signals": self.told, "signals_missing": self.missing}
 
     def shown(self) -> Iterator[RenderableType]:
-        """The same for a person."""
+        """Render the signals for a terminal."""
         if self.told is None:
-            yield words(f"! no signals: {self.missing}", "yellow")
+            yield words(f"! Signals unavailable: {self.missing}", "yellow")
         else:
             yield from _table(*(self.told[name] for name in _THREE))
         yield words("")
 
 
 def follow_signals(api: Client) -> Iterator[Signals]:
-    """How they stand whenever the next is asked for, by one call each, without end.
+    """Yield the current signals indefinitely, making one request per item.
 
-    A key that was refused is not shown again: it stays the same, and each try would count among the gateway's rejects.
+    After a 401 or 403, no more requests are made: the key cannot change, and each attempt would add to the gateway's
+    rejection metrics.
     """
     while True:
         try:
@@ -62,7 +62,7 @@ def follow_signals(api: Client) -> Iterator[Signals]:
 
 def _read(answer: object) -> Signals:
     if not (isinstance(answer, dict) and all(name in answer for name in _THREE)):
-        return Signals(missing="the answer has none: is RELAY_URL a Relay?")
+        return Signals(missing="The response contains no signals. Check that RELAY_URL points to Relay.")
     return Signals({name: answer[name] for name in _THREE})
 
 
@@ -85,13 +85,13 @@ def _row(name: str, value: float | None, signal: Json, unit: Callable[[float], s
     verdict, marks = signal["verdict"], signal["marks"]
     now, warn, page = (None if each is None else unit(each) for each in (value, marks["warn"], marks["page"]))
     cells = (now, _normal(signal, unit), warn, page)
-    # thousands are parted as elsewhere on a terminal, which may know nothing but ASCII
+    # Use commas as thousands separators, because the terminal may support only ASCII.
     plain = (cell and cell.replace("\N{NARROW NO-BREAK SPACE}", ",") for cell in cells)
     return (name, words(story.VERDICTS[verdict], _STYLES.get(verdict, "")), *plain)
 
 
 def _normal(signal: Json, unit: Callable[[float], str]) -> str | None:
-    """None for the inflow as a whole: each consumer has a range of its own."""
+    """Format the normal range. The total dead-letter inflow has none, because each endpoint has its own."""
     if "normal" not in signal:
         return None
     return story.NOT_KNOWN_YET if signal["normal"] is None else story.normal_range(signal["normal"], unit)

@@ -1,8 +1,7 @@
-"""The story of an event as a picture in text: its way through the boundaries, and a lane for each consumer.
+"""Draw a receipt as text: its progress through the stages, and a timeline for each endpoint. This module does no I/O.
 
-Owns the drawing. Pure: from the JSON of the API, the moment of the look and the width of the terminal to lines.
-Invariants: it is readable without colour, and ASCII but for names; text from elsewhere is escaped; its length is
-bounded however many consumers and attempts there are; nothing is broken that is there to be copied.
+The output is readable without color and is ASCII except for names. Untrusted text is escaped. The length is bounded
+regardless of the number of endpoints and attempts. Values that users copy, such as IDs, are never split across lines.
 """
 
 from __future__ import annotations
@@ -29,10 +28,10 @@ Json = Mapping[str, Any]
 
 MOST_STEPS = 24
 _FIRST_STEPS = 6
-"""Lines of a lane at the most, and how many of them tell its beginning."""
+"""Maximum lines per delivery, and how many of them show its first steps."""
 
 _WORTH_TELLING = 50.0
-"""Milliseconds without anything below which a wait has no words, though it is drawn."""
+"""Waits shorter than this are drawn but not described."""
 
 _INDENT = 2
 _NARROWEST = 20
@@ -51,7 +50,7 @@ _CHARACTERS: dict[Line | Mark, str] = {
     Mark.NEXT: ">",
     Mark.NOW: "|",
 }
-"""How it is drawn; no two look alike without colour."""
+"""The character for each timeline cell. All are distinguishable without color."""
 
 _STYLES: dict[Line | Mark, str] = {
     Mark.FAILED: "yellow",
@@ -67,7 +66,7 @@ _Cell = Line | Mark
 
 @dataclass(frozen=True)
 class Story:
-    """What is drawn. `attempts` are those of the deliveries that get a lane, by id; `endpoints` what was looked at."""
+    """A renderable receipt, with the attempts of its displayed deliveries and any fetched endpoints, both by ID."""
 
     receipt: Json
     now: datetime
@@ -75,14 +74,14 @@ class Story:
     endpoints: Mapping[str, Json] = field(default_factory=dict)
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
-        """The picture for a terminal so wide; no line of it is wrapped by the console."""
+        """Yield lines that fit the terminal, and prevent the console from wrapping them."""
         for line in drawn(self, options.max_width):
             line.no_wrap, line.overflow = True, "ignore"
             yield line
 
 
 def drawn(story: Story, width: int) -> Iterator[Text]:
-    """The lines, for a terminal of so many columns."""
+    """Yield the receipt's lines for a terminal of the given width."""
     width = max(width, _NARROWEST)
     yield from _packed(headline(story.receipt).split("  "), width, gap="  ")
     yield from _packed(words(why(story.receipt, story.endpoints, story.now, Commands())).split(" "), width, gap=" ")
@@ -102,7 +101,7 @@ def drawn(story: Story, width: int) -> Iterator[Text]:
 
 @dataclass(frozen=True)
 class _Scale:
-    """From milliseconds to columns, logarithmic: the milliseconds of a send and the hours of a wait both have room."""
+    """A logarithmic scale from milliseconds to columns, so that both short requests and long waits are visible."""
 
     width: int
     moments: Sequence[float]
@@ -112,7 +111,7 @@ class _Scale:
         return round((self.width - 1) * log10(max(milliseconds, 1.0)) / log10(last))
 
     def ticks(self) -> str:
-        """Round times, each behind a bar at its place, as far as they do not run into each other."""
+        """Return the axis labels, skipping any that would overlap."""
         line = ""
         for milliseconds, name in TICKS:
             column = self.column(milliseconds)
@@ -130,7 +129,7 @@ def _here(story: Story) -> float:
 
 
 def _boundaries(receipt: Json, width: int) -> Iterator[Text]:
-    """The four of them, side by side where there is room for that."""
+    """Render the four stages, side by side if they fit."""
     cells = [
         (f"{each.code} {each.name}", f"{_PASSAGES[each.passage][0]} {each.said}", _PASSAGES[each.passage][1])
         for each in boundaries(receipt)
@@ -150,7 +149,7 @@ def _boundaries(receipt: Json, width: int) -> Iterator[Text]:
 
 
 def _legend(scale: _Scale, width: int, drawn_as: set[_Cell]) -> Iterator[Text]:
-    """The scale, and what the marks on it mean that occur."""
+    """Render the axis and a legend of the symbols in use."""
     yield words("time since the request, log scale", "dim")
     yield words(" " * _INDENT + scale.ticks(), "dim")
     pieces = [
@@ -172,14 +171,14 @@ def _lane(delivery: Json, told: Sequence[Step], scale: _Scale, story: Story, wid
     yield from _told(told, delivery, width)
     if delivery["reason"]:
         said = f"{delivery['reason']} at {delivery['boundary']}"
-        yield from _packed([Text("dead because"), words(said, "red")], width, gap="  ", indent=_INDENT)
+        yield from _packed([Text("dead-letter reason"), words(said, "red")], width, gap="  ", indent=_INDENT)
     if delivery["last_error"] and delivery["status"] != "delivered":
         pieces = [Text("last error "), *words(delivery["last_error"]).split(" ")]
         yield from _packed(pieces, width, gap=" ", indent=_INDENT)
 
 
 def _strip(told: Sequence[Step], scale: _Scale, story: Story) -> list[_Cell]:
-    """The lane to scale: lines first, marks over them, of two in one place the later one."""
+    """Lay out a delivery's timeline. Marks overwrite lines, and a later mark overwrites an earlier one."""
     cells: list[_Cell] = [Line.NOTHING] * scale.width
     for number, step in enumerate(told):
         if number:
@@ -200,7 +199,7 @@ def _fill(cells: list[_Cell], scale: _Scale, start: float, end: float, line: Lin
 
 
 def _told(told: Sequence[Step], delivery: Json, width: int) -> Iterator[Text]:
-    """The steps in words, a line each, with the waits between them; of many the first and the last."""
+    """Describe each step and wait on its own line. If there are too many, omit the middle."""
     lines: list[tuple[str, float, tuple[str, ...], str]] = []
     for step, gap, reason in waits(told):
         if reason and gap >= _WORTH_TELLING:
@@ -218,18 +217,18 @@ def _told(told: Sequence[Step], delivery: Json, width: int) -> Iterator[Text]:
 
 
 def _rest(receipt: Json, lanes: Sequence[Json], width: int) -> Iterator[Text]:
-    """What has no lane, counted."""
+    """Count the deliveries that have no timeline of their own."""
     shown = {each["id"] for each in lanes}
     rest = [each for each in receipt["deliveries"] if each["id"] not in shown]
     if rest:
         kinds = Counter((each["status"], each["waiting_for"]) for each in rest)
         said = ", ".join(f"{count} {kind}" + (f" ({gate})" if gate else "") for (kind, gate), count in kinds.items())
         yield Text("")
-        yield from _packed(words(f"and {len(rest)} more consumers: {said}").split(" "), width, gap=" ")
+        yield from _packed(words(f"and {len(rest)} more endpoints: {said}").split(" "), width, gap=" ")
 
 
 def _packed(pieces: Iterable[Text], width: int, gap: str, indent: int = 0) -> Iterator[Text]:
-    """Pieces in as few lines as they need; none is broken, and lines after the first stand further in."""
+    """Wrap pieces into lines without splitting any of them, and indent continuation lines."""
     line, used = Text(" " * indent), False
     for piece in pieces:
         if used and line.cell_len + len(gap) + piece.cell_len > width:

@@ -1,7 +1,7 @@
-"""Where a command's words go, whatever the streams are: terminals, pipes, full disks, nothing at all.
+"""Write to stdout and stderr, and choose between text and JSON output.
 
-Owns stdout and stderr of the process, the choice between tables and JSON, and what is escaped. Invariants: text that
-came from elsewhere cannot steer a terminal; output that cannot be written never makes a deed that is done look undone.
+Messages on stderr are escaped, so untrusted text cannot control the terminal. A write failure, such as a closed pipe or
+a full disk, never makes a completed change look as if it failed.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from relay.cli.output.escaping import printable
 
 
 class Streams:
-    """What a command writes with. `json_asked` and `text_asked` say that one was asked for by name."""
+    """A command's stdout and stderr. `json_requested` and `text_requested` reflect --json and --text."""
 
     def __init__(self, out: TextIO, err: TextIO) -> None:
         self._out = out
@@ -32,55 +32,55 @@ class Streams:
 
     @property
     def json(self) -> bool:
-        """Whether the output is for a program: JSON was asked for, or stdout is no terminal and text was not."""
+        """Return whether to print JSON: --json was given, or stdout is not a terminal and --text was not given."""
         return self.json_asked or not (self._is_terminal or self.text_asked)
 
     @property
     def watched(self) -> bool:
-        """Whether a person looks at stdout, where what is shown may be shown anew in the same place."""
+        """Return whether stdout is a terminal that shows text and can be redrawn."""
         return self._is_terminal and not self.json_asked
 
     def for_progress(self) -> TextIO | None:
-        """Where a person watches how long work goes on; None if nobody does."""
+        """Return the stream for progress bars, or None if they should be hidden."""
         return self._err if self._err.isatty() and not self.json_asked else None
 
     def done(self, deed: str) -> None:
-        """What was asked for is done, in a few words; only its description can still fail."""
+        """Record that the change succeeded. `action` is a clause that `finish` prints if the output is lost."""
         self._deed = deed
 
     def document(self, value: object) -> None:
-        """Write a JSON document: ASCII, so that no locale can spoil it."""
+        """Write indented JSON. The output is ASCII, so it is valid in any locale."""
         self.line(json.dumps(value, indent=2))
 
     def record(self, value: object) -> None:
-        """Write a JSON document on a line of its own, as one of several."""
+        """Write JSON on a single line."""
         self.line(json.dumps(value))
 
     def line(self, text: str) -> None:
-        """Write a line as it is: the caller knows every character of it."""
+        """Write a line without escaping it. The caller must escape untrusted text."""
         with self.written() as out:
             out.write(text + "\n")
             out.flush()
 
     def fault(self, text: str) -> None:
-        """Say on stderr what went wrong, each line by itself."""
+        """Write an error to stderr, prefixing each line."""
         for line in text.splitlines():
             self.note(line)
 
     def note(self, text: str) -> None:
-        """Say a line on stderr. Nobody can be told if that fails."""
+        """Write an escaped line to stderr, ignoring write errors because they cannot be reported."""
         with contextlib.suppress(OSError):
             self._err.write(f"relay: {printable(text)}\n")
             self._err.flush()
 
     def finish(self, code: int) -> int:
-        """Write what is still buffered; answers the exit code, given that of the command."""
+        """Flush stdout and return the final exit code, given the command's own."""
         with self.written():
             self._out.flush()
         if self._loss is None:
             return code
         if isinstance(self._loss, BrokenPipeError):
-            return code  # the reader has seen enough
+            return code  # The reader closed the pipe, as `head` does.
         if code != DONE:
             return code
         done = f"{self._deed}, but " if self._deed else ""
@@ -88,13 +88,13 @@ class Streams:
         return DONE if self._deed else FAILED
 
     def lost(self, loss: OSError) -> None:
-        """Note that stdout is gone; from now on what is written there goes nowhere."""
+        """Record the first write error and discard all further output to stdout."""
         self._loss = self._loss or loss
         _silence(self._out)
 
     @contextmanager
     def written(self) -> Iterator[TextIO]:
-        """Write to stdout inside the block; what is lost there is told at the end, by `finish`."""
+        """Yield stdout. Write errors in the block are reported later by `finish`."""
         try:
             yield self._out
         except OSError as loss:
@@ -103,34 +103,35 @@ class Streams:
 
 @contextmanager
 def prepared_streams() -> Iterator[Streams]:
-    """The streams of this process, made fit: what a locale cannot say is escaped, what is closed swallows."""
+    """Yield this process's streams. Unencodable characters are escaped, and closed streams discard their output."""
     _fill_descriptors()
     yield Streams(_prepared("stdout"), _prepared("stderr"))
 
 
 def _fill_descriptors() -> None:
-    """Descriptors 0 to 2 that are closed would be given to the next socket or file, and whoever prints would write
-    there."""
+    """Open /dev/null on any closed standard descriptor, so that a socket or file cannot take its number and receive
+    output.
+    """
     for descriptor in range(3):
         try:
             os.fstat(descriptor)
         except OSError:
-            os.open(os.devnull, os.O_RDWR)  # takes the lowest that is free, which is this one
-            os.set_inheritable(descriptor, True)  # those who are started have the same need
+            os.open(os.devnull, os.O_RDWR)  # This takes the lowest free descriptor, which is the closed one.
+            os.set_inheritable(descriptor, True)  # Child processes need the same protection.
 
 
 def _prepared(name: str) -> TextIO:
     stream = getattr(sys, name)
     if stream is None:
-        stream = open(os.devnull, "w", encoding="utf-8")  # noqa: PTH123, SIM115 - it lives as long as the process
+        stream = open(os.devnull, "w", encoding="utf-8")  # noqa: PTH123, SIM115 - stays open for the life of the process
         setattr(sys, name, stream)
     if hasattr(stream, "reconfigure"):
         stream.reconfigure(errors="backslashreplace")
-    return stream  # type: ignore[no-any-return]  # of sys, by a name that varies
+    return stream  # type: ignore[no-any-return] # getattr() on sys returns Any
 
 
 def _silence(stream: TextIO) -> None:
-    """Let what the interpreter flushes at its end go nowhere, instead of failing once more."""
+    """Redirect the stream to /dev/null, so that the interpreter's final flush does not fail again."""
     with contextlib.suppress(OSError, ValueError):
         swallow = os.open(os.devnull, os.O_WRONLY)
         os.dup2(swallow, stream.fileno())

@@ -1,8 +1,7 @@
-"""Tables and colour for a person on a terminal.
+"""Render tables and colored text on a terminal.
 
-Owns the console and how common things look. Text from elsewhere arrives here escaped, and is never read as markup.
-Invariants: a terminal that knows no colour, or no UTF-8, gets the same words; no id, url, name or time is broken to
-make it fit, since it is there to be copied.
+Untrusted text is escaped and never interpreted as markup. The text is the same without color or UTF-8. IDs, URLs, names
+and times are never split across lines, so that users can copy them.
 """
 
 from __future__ import annotations
@@ -19,14 +18,13 @@ from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 
 NOTHING = "-"
-"""What stands where there is nothing."""
 
 _GAP = 2
-"""Between the columns of a table."""
+"""Spaces between table columns."""
 
 
 def show(streams: Streams, *renderables: RenderableType) -> None:
-    """Write tables and coloured text. A line that is longer than the terminal is left for it to continue."""
+    """Print renderables to stdout, leaving it to the terminal to wrap long lines."""
     with streams.written() as out:
         console = Console(file=out, highlight=False, markup=False, emoji=False)
         for renderable in renderables:
@@ -37,7 +35,7 @@ def show(streams: Streams, *renderables: RenderableType) -> None:
 
 
 def words(text: object, style: str = "") -> Text:
-    """Text as it is, escaped."""
+    """Return escaped, styled text."""
     return Text(printable(str(text)), style=style)
 
 
@@ -51,7 +49,7 @@ class Rows:
     otherwise: RenderableType | None
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
-        """What of the two fits."""
+        """Render the table if it fits, and the fallback otherwise."""
         if self._least_width() <= options.max_width:
             yield self._table()
         elif self.otherwise is not None:
@@ -62,7 +60,7 @@ class Rows:
                 yield Text("")
 
     def _least_width(self) -> int:
-        """The width below which something would be broken that must not be."""
+        """Return the minimum width at which no value has to be split."""
         widths = []
         for number, column in enumerate(self.columns):
             cells = [Text(column), *(row[number] for row in self.rows)]
@@ -72,7 +70,7 @@ class Rows:
         return sum(widths) + _GAP * (len(widths) - 1)
 
     def _table(self) -> Table:
-        padding = (0, _GAP - 1, 0, 0)  # the box puts one space more between columns
+        padding = (0, _GAP - 1, 0, 0)  # The box style adds one more space between columns.
         made = Table(box=box.SIMPLE_HEAD, show_edge=False, pad_edge=False, padding=padding, header_style="bold")
         for column in self.columns:
             made.add_column(column, no_wrap=column not in self.prose)
@@ -83,12 +81,12 @@ class Rows:
 
 @dataclass(frozen=True)
 class Facts:
-    """Names and values, one pair a line; a value that does not fit behind its name has the next line to itself."""
+    """A list of names and values, one pair per line. A value that does not fit moves to its own line."""
 
     pairs: Sequence[tuple[str, Text]]
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
-        """The lines, none of them wrapped here."""
+        """Yield the lines without wrapping them."""
         width = max((Text(name).cell_len for name, _ in self.pairs), default=0)
         for name, value in self.pairs:
             label = words(name.ljust(width), "dim")
@@ -107,10 +105,10 @@ def table(
     optional: Collection[str] = (),
     otherwise: RenderableType | None = None,
 ) -> Rows:
-    """A table; a cell that is `Text` already keeps its style.
+    """Build a table. Cells that are already `Text` keep their style.
 
-    Columns of `prose` may be wrapped between words. One of `optional` that is empty in every row is left out. A
-    terminal too narrow for the table gets `otherwise`, or one block per row.
+    Columns in `wrappable` may wrap between words. Columns in `optional` are omitted if they are empty in every row. If
+    the terminal is too narrow, `fallback` is shown instead, or one block per row if there is none.
     """
     cells = [[_cell("" if value is None else value) for value in row] for row in rows]
     kept = [
@@ -127,7 +125,7 @@ def table(
 
 
 def facts(pairs: Iterable[tuple[str, object]]) -> Facts:
-    """Names and values, one pair a line."""
+    """Build a list of names and values."""
     return Facts([(printable(name), _cell(None if value == "" else value)) for name, value in pairs])
 
 

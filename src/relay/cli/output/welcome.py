@@ -1,7 +1,6 @@
-"""What `relay up` says when everything runs: where it is, and how to send a first event.
+"""The welcome message of `relay up`: its URLs and how to send a first event.
 
-Owns the words. Invariant: what is shown as a command works as it stands, in a shell, whatever the ports are; where
-callers need a key, it takes the one in `RELAY_API_KEY`.
+The suggested commands work as printed. They use the actual ports and, if a key is required, `RELAY_API_KEY`.
 """
 
 from __future__ import annotations
@@ -16,12 +15,12 @@ FIRST_EVENT = '{"type": "invoice.paid", "amount": 12}'
 
 
 def _first_event(site: Site) -> str:
-    """A command that posts an event."""
+    """Return a curl command that sends an event."""
     return _post(site, "/v1/events", FIRST_EVENT)
 
 
 def _first_endpoint(site: Site) -> str:
-    """A command that subscribes the receiver to every event."""
+    """Return a curl command that subscribes the test receiver to all events."""
     return _post(site, "/v1/endpoints", f'{{"url": "{site.receiver}/ok"}}')
 
 
@@ -31,7 +30,7 @@ def _post(site: Site, path: str, body: str) -> str:
 
 
 def welcome(site: Site, streams: Streams, *, with_demo: bool) -> None:
-    """Tell where everything is. The demonstration adds an endpoint; without it, one comes before the first event."""
+    """Print the URLs and first steps. Unless the demo creates an endpoint, the first step is to create one."""
     event = _first_event(site)
     endpoint = None if with_demo or site.receiver is None else _first_endpoint(site)
     if streams.json:
@@ -52,11 +51,11 @@ def welcome(site: Site, streams: Streams, *, with_demo: bool) -> None:
     places = [
         ("console", f"{site.gateway}/console/"),
         ("API", site.gateway),
-        ("its pages", f"{site.gateway}/docs"),
+        ("API docs", f"{site.gateway}/docs"),
         ("metrics", f"{site.gateway}/metrics and {site.dispatcher}/metrics"),
     ]
     if site.receiver is not None:
-        places.append(("receiver", f"{site.receiver} (what arrived: {site.receiver}/received)"))
+        places.append(("receiver", f"{site.receiver} (received requests: {site.receiver}/received)"))
     if site.data_dir is not None:
         places.append(("data", str(site.data_dir)))
     show(streams, Text("\nRelay is running.\n", style="bold green"), facts(places))

@@ -1,7 +1,4 @@
-"""`relay config`: every setting as it is in force.
-
-Owns the listing. Invariant: no byte of a secret is shown.
-"""
+"""`relay config`: show the effective settings, with secrets masked."""
 
 from __future__ import annotations
 
@@ -21,13 +18,13 @@ from relay.settings import Effective, Origin, SettingsError, cautions, effective
 @json_option
 @click.pass_obj
 def command(streams: Streams) -> None:
-    """Show every setting, its value in force, and where that comes from.
+    """Show every setting with its effective value and source.
 
-    Secrets are stars. If something is wrong with the environment, all that is wrong is told instead.
+    Secrets are masked. If any settings are invalid, all of the errors are shown instead.
     """
     settings = read_settings()
     try:
-        broker_address(settings)  # whoever asks whether the settings are right hears what a dispatcher would say
+        broker_address(settings)  # Report the errors that a dispatcher would report at startup.
     except SettingsError as fault:
         raise CommandFailed(str(fault), WRONG_USAGE) from fault
     for caution in cautions(settings):

@@ -1,7 +1,4 @@
-"""`relay doctor`: what is wrong here, and what to do.
-
-Owns the showing. Invariant: the exit code is 1 if anything does not work, and 0 if there are warnings at most.
-"""
+"""`relay doctor`: diagnose common problems. Exits with 1 if a check fails. Warnings do not affect the exit code."""
 
 from __future__ import annotations
 
@@ -22,14 +19,16 @@ _STYLES = {Level.OK: "green", Level.WARNING: "yellow", Level.FAULT: "bold red"}
 
 
 @click.command("doctor", epilog=example("relay doctor --endpoint ledger"))
-@click.option("--endpoint", metavar="ID|NAME", help="Look at this endpoint, and not at all that are active.")
+@click.option("--endpoint", metavar="ID|NAME", help="Check only this endpoint instead of all active endpoints.")
 @json_option
 @click.pass_obj
 def command(streams: Streams, endpoint: str | None) -> int:
-    """Look for the usual faults, and say what to do about each: settings, ports, disk, certificates, the gateway,
-    the database with its role, shape, keys and dispatchers, clocks, and whether the endpoints can be reached.
+    """Check for common problems and suggest a fix for each.
 
-    Nothing is changed, and nothing is sent to an endpoint. Exit code 1 if there is a fault.
+    Checks settings, ports, disk space, certificates, the gateway, the database (role, schema, encryption keys and
+    dispatchers), clocks, and whether endpoints are reachable.
+
+    Changes nothing and sends no requests to endpoints. Exits with 1 if a check fails.
     """
     findings = _findings(endpoint)
     faulty = any(finding.level is Level.FAULT for finding in findings)
@@ -49,7 +48,7 @@ def _findings(endpoint: str | None) -> Findings:
         settings = read(os.environ)
     except SettingsError as faults:
         told = tuple(fault("settings", line) for line in str(faults).splitlines())
-        return (*told, fault("settings", "nothing else can be looked at before these are mended"))
+        return (*told, fault("settings", "Fix these settings to run the remaining checks."))
     is_here = is_this_machine(settings.url)
     try:
         verify = trusted(settings.url)

@@ -1,7 +1,4 @@
-"""`relay migrate`: bring the database to this version's shape.
-
-Owns the output. Any number may run at once: they wait for each other.
-"""
+"""`relay migrate`: run database migrations. Concurrent runs wait for each other."""
 
 from __future__ import annotations
 
@@ -30,11 +27,11 @@ from relay.settings import SettingsError
 @json_option
 @click.pass_obj
 def command(streams: Streams) -> None:
-    """Bring the database to this version's shape.
+    """Run database migrations.
 
-    The database is that of DATABASE_URL, or the embedded one that runs in RELAY_DATA_DIR. Run it before the first start
-    and after each upgrade; `relay up` does it by itself. Keep the file with the key: without it no stored secret opens
-    again.
+    Uses DATABASE_URL, or the embedded database running in RELAY_DATA_DIR. Run this before the first start and after
+    each upgrade. `relay up` runs it automatically. Keep the key file safe: stored secrets cannot be decrypted without
+    it.
     """
     settings = read_settings()
     try:
@@ -43,8 +40,8 @@ def command(streams: Streams) -> None:
         raise CommandFailed(str(fault), WRONG_USAGE) from fault
     except CannotRun as fault:
         raise CommandFailed(str(fault)) from fault
-    streams.done("the database is migrated")
+    streams.done("the database was migrated")
     if streams.json:
         streams.document({"applied": applied})
     else:
-        streams.line(f"applied {len(applied)} migration(s)" if applied else "nothing to do: the database is up to date")
+        streams.line(f"Applied {len(applied)} migration(s)." if applied else "The database is up to date.")

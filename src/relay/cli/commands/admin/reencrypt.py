@@ -1,6 +1,6 @@
-"""`relay keys reencrypt`: bring every stored secret under the newest key.
+"""`relay keys reencrypt`: re-encrypt stored secrets with the newest key.
 
-Owns the output. Invariant: the exit code is 0 only if every secret that somebody signs with can be read.
+Without --give-up, the exit code is 0 only if every secret in use can be decrypted.
 """
 
 from __future__ import annotations
@@ -24,10 +24,10 @@ from relay.settings import SettingsError
 from relay.store.encryption.reencryption import StoredKey, User
 
 _QUICK = 2_000
-"""So many secrets are done in a moment, and need no bar."""
+"""Up to this many secrets are re-encrypted too quickly to need a progress bar."""
 
 _NAMED = 20
-"""So many of those with unreadable secrets are named on stderr; JSON has all."""
+"""Maximum number of unreadable secrets listed on stderr. The JSON output lists all of them."""
 
 _KINDS = {"endpoint": ids.ENDPOINT, "source": ids.SOURCE}
 
@@ -36,16 +36,17 @@ _KINDS = {"endpoint": ids.ENDPOINT, "source": ids.SOURCE}
     "reencrypt",
     epilog=example('RELAY_SECRET_KEYS="$NEW,$OLD" relay keys reencrypt', "relay keys reencrypt --give-up"),
 )
-@click.option("--give-up", is_flag=True, help="Let Relay start without keys that are lost.")
+@click.option("--give-up", is_flag=True, help="Allow Relay to start without encryption keys that are lost.")
 @json_option
 @click.pass_obj
 def reencrypt_secrets(streams: Streams, give_up: bool) -> int:
-    """Bring every stored secret under the newest key of RELAY_SECRET_KEYS.
+    """Re-encrypt all stored secrets with the newest key in RELAY_SECRET_KEYS.
 
-    It works straight on the database while gateways and dispatchers run, all of which have the new key by then. It may
-    be ended at any moment and run again. It names the keys that are not needed any more. Exit code 1 if there are
-    secrets that no key opens: whose they are is told, and the rest is done. Where their key is lost, --give-up has
-    Relay start without it; whose secrets they were needs new ones.
+    Connects directly to the database. Gateways and dispatchers can keep running, but all of them must already have the
+    new key. You can interrupt the command and run it again. It lists the keys that are no longer needed.
+
+    If some secrets cannot be decrypted, it re-encrypts the rest, lists the affected endpoints and sources, and exits
+    with 1. If their key is lost, use --give-up to let Relay start without it, then rotate those secrets.
     """
     settings = read_settings()
     bar = LateBar(streams, "re-encrypted", short=_QUICK)
@@ -57,7 +58,7 @@ def reencrypt_secrets(streams: Streams, give_up: bool) -> int:
         raise CommandFailed(str(fault)) from fault
     finally:
         bar.close()
-    streams.done("the secrets are re-encrypted")
+    streams.done("the secrets were re-encrypted")
     if streams.json:
         streams.document(_document(found))
     else:
@@ -71,27 +72,27 @@ def reencrypt_secrets(streams: Streams, give_up: bool) -> int:
 
 
 def _lines(found: Reencrypted) -> list[str]:
-    """What was done, and which keys can go."""
+    """Describe the result and list the keys that can be removed."""
     retired = [called(key) for key in found.keys if key.is_retired]
     if len(found.keys) == 1 and not found.given_up:
-        return ["there is one key in RELAY_SECRET_KEYS, or in the key file; nothing to do"]
-    lines = [f"{_number(found.sealed_anew)} re-encrypted, and all that can be read are under key 1"]
+        return ["Nothing to do: RELAY_SECRET_KEYS or the key file contains only one key."]
+    lines = [f"Re-encrypted {_number(found.sealed_anew)}. All readable secrets now use key 1."]
     if retired:
-        rest = "remove it from RELAY_SECRET_KEYS, or from the key file, and leave the others"
-        lines += [f"{each}, is not needed any more: {rest}" for each in retired]
+        rest = "Remove only this key from RELAY_SECRET_KEYS or the key file."
+        lines += [f"No longer needed: {each}. {rest}" for each in retired]
     if found.given_up:
-        lines.append(f"{found.given_up} lost key{'' if found.given_up == 1 else 's'} given up: Relay starts without")
+        lines.append(f"Gave up {found.given_up} lost key{'' if found.given_up == 1 else 's'}. Relay can now start.")
     return lines
 
 
 def _advice(found: Reencrypted) -> str | None:
-    """What to think of before a key is removed that nothing was ever sealed with; None if there is none."""
+    """Return advice about keys that have never encrypted anything, or None if there are none."""
     if not found.never_used:
         return None
     names = " and ".join(called(key) for key in found.never_used)
     if found.sealed_anew:
-        return f"{names}, never sealed anything: keep it if it is the next one"
-    return f"the front key is the one already in use, and {names}, never sealed anything: is the new one in front?"
+        return f"Never used: {names}. Keep it if you plan to rotate to it next."
+    return f"The first key was already in use. Never used: {names}. Check that the new key is listed first."
 
 
 def _document(found: Reencrypted) -> dict[str, Any]:
@@ -125,20 +126,21 @@ def _state(key: StoredKey) -> str:
 
 
 def _trouble(found: Reencrypted) -> str:
-    """What cannot be read, and what to do, in one line."""
+    """List the unreadable secrets and the remedy in one line."""
     users = [printable(_called(each)) for each in found.unreadable[:_NAMED]]
     more = ", …" if len(found.unreadable) > _NAMED else ""
-    what = f"{_number(len(found.unreadable))} cannot be read by any key ({', '.join(users)}{more})"
+    what = f"No key can decrypt {_number(len(found.unreadable))} ({', '.join(users)}{more})"
     if not found.lost:
-        return f"{what}: give each a new one by `relay endpoints rotate-secret` or `relay sources rotate`"
+        return f"{what}. Replace each with `relay endpoints rotate-secret` or `relay sources rotate`."
     return (
-        f"{what}: add the key that sealed them to RELAY_SECRET_KEYS; if it is lost, `relay keys reencrypt --give-up`,"
-        " then give each a new one by `relay endpoints rotate-secret` or `relay sources rotate`"
+        f"{what}. Add the key that encrypted them to RELAY_SECRET_KEYS. If it is lost, run `relay keys "
+        "reencrypt --give-up`, then replace each secret with `relay endpoints rotate-secret` or `relay "
+        "sources rotate`."
     )
 
 
 def _called(user: User) -> str:
-    return f"{user.kind} {user.name} of {user.tenant}{', its previous one' if user.is_previous else ''}"
+    return f"{user.kind} {user.name} of {user.tenant}{', previous secret' if user.is_previous else ''}"
 
 
 def _number(secrets: int) -> str:

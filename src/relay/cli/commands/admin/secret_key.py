@@ -1,6 +1,6 @@
-"""`relay secret-key`: a new key for stored secrets.
+"""`relay secret-key`: generate an encryption key for stored secrets.
 
-Owns nothing but the output. It is the bare key when piped, too: what it is made for is a file.
+Unlike other commands, it prints plain text when piped, because the output is meant for a key file.
 """
 
 from __future__ import annotations
@@ -17,17 +17,20 @@ from relay.store.encryption.vault import new_key
 
 
 @click.command("secret-key", epilog=example("(umask 077; relay secret-key > relay.key)", "relay secret-key --add"))
-@click.option("--add", is_flag=True, help="Put it first in the key file of RELAY_DATA_DIR instead of printing it.")
+@click.option("--add", is_flag=True, help="Prepend the key to the key file in RELAY_DATA_DIR instead of printing it.")
 @json_option
 @click.pass_obj
 def command(streams: Streams, add: bool) -> None:
-    """Print a new key for RELAY_SECRET_KEYS.
+    """Generate an encryption key for RELAY_SECRET_KEYS.
 
-    Keep it in a file that only its owner reads: without it no stored secret opens again. The first key encrypts, all
-    decrypt. To change keys, restart every gateway and dispatcher with `old,new`, so that all can open what the new one
-    seals, then with `new,old`, then run `relay keys reencrypt` with `new,old` (docs/credentials.md). With an embedded
-    database the keys are in its data folder; --add puts a new one first there. Restart `relay up`, then run `relay keys
-    reencrypt`.
+    Store it in a file that only its owner can read. Stored secrets cannot be decrypted without it. The first key in the
+    list encrypts, and all keys decrypt.
+
+    To rotate keys, restart every gateway and dispatcher with `old,new` so that all of them can decrypt with the new
+    key. Restart them again with `new,old`, then run `relay keys reencrypt` with `new,old`. See docs/credentials.md.
+
+    An embedded database keeps its keys in its data directory. Use --add to prepend a new key, restart `relay up`, then
+    run `relay keys reencrypt`.
     """
     if add:
         _add(streams)
@@ -43,15 +46,18 @@ def _add(streams: Streams) -> None:
     settings = read_settings()
     if settings.database_url is not None or settings.secret_keys is not None:
         raise click.UsageError(
-            "DATABASE_URL or RELAY_SECRET_KEYS is set: then the keys stand in RELAY_SECRET_KEYS alone."
+            (
+                "Cannot use --add when DATABASE_URL or RELAY_SECRET_KEYS is set. Add the key to RELAY_SECRET_KEYS "
+                "instead."
+            )
         )
     folder = settings.data_dir.expanduser().absolute()
     try:
         keys = add_key(folder)
     except CannotRun as fault:
         raise CommandFailed(str(fault)) from fault
-    streams.done("the key is added")
+    streams.done("the key was added")
     if streams.json_asked:
         streams.document({"file": str(folder / KEY_FILE), "keys": keys})
     else:
-        streams.line(f"a new key is the first of {keys} in {folder / KEY_FILE}: restart `relay up`")
+        streams.line(f"Added a new key as the first of {keys} in {folder / KEY_FILE}. Restart `relay up` to use it.")

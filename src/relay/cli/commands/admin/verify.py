@@ -1,7 +1,4 @@
-"""`relay verify`: the proof that nothing is missing, or what is.
-
-Owns the showing. Invariant: the exit code is 0 only if everything was looked at and is right.
-"""
+"""`relay verify`: check the journal's integrity. Exits with 0 only if every check ran and passed."""
 
 from __future__ import annotations
 
@@ -24,10 +21,10 @@ from relay.process.errors import CannotRun
 from relay.settings import SettingsError
 
 _SHOWN = 5
-"""How many places of each kind of fault a person is shown; JSON has more of them."""
+"""Maximum number of locations shown for each kind of violation. The JSON output has more."""
 
 _QUICK = 100_000
-"""So many steps are over in a second or two, and need no bar."""
+"""Up to this many steps take only a second or two and need no progress bar."""
 
 
 @click.command("verify", epilog=example("relay verify --data ~/.local/share/relay"))
@@ -35,16 +32,17 @@ _QUICK = 100_000
     "--data",
     type=click.Path(path_type=Path, file_okay=False),
     metavar="DIR",
-    help="Folder of the embedded database, which must run [RELAY_DATA_DIR].",
+    help="Data directory of a running embedded database [RELAY_DATA_DIR].",
 )
 @json_option
 @click.pass_obj
 def command(streams: Streams, data: Path | None) -> int:
-    """Prove that every event is there, whole and accounted for, or name what is wrong.
+    """Verify that every event is stored intact and accounted for.
 
-    Walks the journal: positions without gaps, payloads as they were hashed, a receipt for every event, every delivery
-    of every receipt, a state that explains each. The system may be running. The database is that of DATABASE_URL, or
-    the embedded one that runs in RELAY_DATA_DIR. Exit code 1 if anything is wrong.
+    Checks that journal positions have no gaps, payloads match their hashes, every event has a receipt, and every
+    receipt has all of its deliveries in a consistent state. You can run it while Relay is running.
+
+    Uses DATABASE_URL, or the embedded database running in RELAY_DATA_DIR. Exits with 1 if it finds a problem.
     """
     settings = read_settings(command_line={} if data is None else {"RELAY_DATA_DIR": str(data)})
     try:
@@ -59,7 +57,7 @@ def command(streams: Streams, data: Path | None) -> int:
         _show(found, streams)
     if not found.ok:
         kinds = ", ".join(f"{each.kind} {each.count}" for each in found.faults)
-        streams.fault(f"not everything is right and accounted for: {kinds or 'the sums differ'}")
+        streams.fault(f"Verification failed: {kinds or 'the totals do not match'}.")
     return DONE if found.ok else FAILED
 
 
@@ -72,7 +70,7 @@ def _verified(installation: Installation, streams: Streams) -> Verification:
 
 
 def document(found: Verification) -> dict[str, Any]:
-    """What was found, as JSON."""
+    """Convert the report to its JSON form."""
     tally = found.tally
     return {
         "ok": found.ok,
@@ -104,7 +102,7 @@ def document(found: Verification) -> dict[str, Any]:
 
 def _show(found: Verification, streams: Streams) -> None:
     tally = found.tally
-    dead = f"{tally.dead:,} dead" + (f" ({tally.discarded:,} given up)" if tally.discarded else "")
+    dead = f"{tally.dead:,} dead" + (f" ({tally.discarded:,} discarded)" if tally.discarded else "")
     pruned = sum(each.pruned for each in found.partitions)
     rows = [
         ("events", f"{tally.events:,}" + (f", and {tally.void:,} void" if tally.void else "")),
@@ -117,10 +115,10 @@ def _show(found: Verification, streams: Streams) -> None:
     if found.faults:
         streams.line("")
         named = [(each.kind, f"{each.count:,}", MEANINGS[each.kind], _first(each)) for each in found.faults]
-        show(streams, table(("fault", "count", "what it is", "where"), named, prose=("what it is", "where")))
+        show(streams, table(("problem", "count", "description", "where"), named, prose=("description", "where")))
     if found.ok:
         streams.line("")
-        show(streams, words("Everything is there, whole and accounted for.", "bold green"))
+        show(streams, words("All events are intact and accounted for.", "bold green"))
 
 
 def _positions(found: Verification) -> str:

@@ -1,7 +1,4 @@
-"""`relay dispatcher`: run one in the foreground.
-
-Owns the arguments.
-"""
+"""`relay dispatcher`: run a dispatcher in the foreground."""
 
 from __future__ import annotations
 
@@ -18,9 +15,10 @@ from relay.process.roles import Role
 @json_option
 @click.pass_obj
 def command(streams: Streams, workers: int | None) -> None:
-    """Deliver events to their endpoints; its metrics and health are at RELAY_METRICS_BIND.
+    """Run the dispatcher, which delivers events to endpoints.
 
-    The database must be migrated: see `relay migrate`. Any number may run. SIGTERM lets it finish the requests under
-    way and hand back the rest, then it ends with 0.
+    Run `relay migrate` first. You can run any number of dispatchers. Metrics and health checks are served at
+    RELAY_METRICS_BIND. On SIGTERM, the dispatcher finishes requests in progress, releases its other deliveries and
+    exits with 0.
     """
     serve(Role.DISPATCHER, streams, workers)

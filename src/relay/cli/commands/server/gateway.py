@@ -1,7 +1,4 @@
-"""`relay gateway`: run one in the foreground.
-
-Owns the arguments.
-"""
+"""`relay gateway`: run a gateway in the foreground."""
 
 from __future__ import annotations
 
@@ -18,9 +15,9 @@ from relay.process.roles import Role
 @json_option
 @click.pass_obj
 def command(streams: Streams, workers: int | None) -> None:
-    """Accept events and serve the HTTP API at RELAY_BIND.
+    """Run the gateway, which accepts events and serves the HTTP API at RELAY_BIND.
 
-    The database must be migrated: see `relay migrate`. Without credentials it listens on loopback only. SIGTERM lets it
-    finish the requests under way, then it ends with 0.
+    Run `relay migrate` first. Until credentials exist, the gateway listens only on loopback. On SIGTERM, it finishes
+    requests in progress and exits with 0.
     """
     serve(Role.GATEWAY, streams, workers)

@@ -1,7 +1,4 @@
-"""`relay loadtest`: how fast this machine is.
-
-Owns the arguments and the output; the measuring is the loadtest room's.
-"""
+"""`relay loadtest`: options and output of the load tests in `relay.tools.loadtest`."""
 
 from __future__ import annotations
 
@@ -32,7 +29,7 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 class _Wanted(TypedDict):
-    """The options of a steady load."""
+    """Options of `relay loadtest steady`."""
 
     rate: float
     seconds: float
@@ -51,7 +48,7 @@ class _Wanted(TypedDict):
 
 
 class _Turned(TypedDict):
-    """The options of a sweep."""
+    """Options of `relay loadtest sweep`."""
 
     knobs: tuple[str, ...]
     values: tuple[int, ...]
@@ -61,12 +58,11 @@ class _Turned(TypedDict):
 
 
 class _Timed(click.ParamType[Share]):
-    """A share of requests, and the seconds that go with it."""
+    """A SHARE:SECONDS option: a fraction of requests and a duration."""
 
     name = "share:seconds"
 
     def convert(self, value: str | Share, param: click.Parameter | None, ctx: click.Context | None) -> Share:
-        """Read it."""
         try:
             return value if isinstance(value, Share) else read_share(value)
         except ValueError as fault:
@@ -78,44 +74,46 @@ TIMED = _Timed()
 
 
 def output_option(measurement: F) -> F:
-    """Add `--output` and `--force`: where the result is kept. Refuses before anything is measured."""
+    """Add `--output` and `--force`. The path is validated before the measurement starts."""
 
     def look(ctx: click.Context, _: click.Parameter, path: Path | None) -> Path | None:
         if path is not None and not path.parent.is_dir():
-            raise click.BadParameter(f"there is no folder {path.parent}.")
+            raise click.BadParameter(f"Directory {path.parent} does not exist.")
         if path is not None and path.exists() and not ctx.params.get("force"):
-            raise click.BadParameter(f"{path} is there already; --force replaces it.")
+            raise click.BadParameter(f"{path} already exists. Add --force to overwrite it.")
         return path
 
-    force = click.option("--force", is_flag=True, is_eager=True, help="Even if the file is there already.")
+    force = click.option("--force", is_flag=True, is_eager=True, help="Overwrite the output file if it exists.")
     output = click.option(
         "--output",
         type=click.Path(dir_okay=False, path_type=Path),
         callback=look,
         metavar="FILE",
-        help="Write what was measured, with its histograms, to this file.",
+        help="Write the results, including histograms, to this file.",
     )
     return force(output(measurement))
 
 
 @click.group("loadtest", epilog=example("relay loadtest bench"))
 def command() -> None:
-    """Measure how fast this machine is."""
+    """Measure Relay's performance on this machine."""
 
 
 @command.command("bench", epilog=example("relay loadtest bench --events 50000 --workers 2"))
-@click.option("--events", type=click.IntRange(1000), default=60_000, show_default=True, help="Events in the backlog.")
-@click.option("--endpoints", type=click.IntRange(1), default=1, show_default=True, help="Endpoints they go to.")
-@click.option("--payload-bytes", type=click.IntRange(40), default=500, show_default=True, help="Size of each event.")
+@click.option(
+    "--events", type=click.IntRange(1000), default=60_000, show_default=True, help="Number of events in the backlog."
+)
+@click.option("--endpoints", type=click.IntRange(1), default=1, show_default=True, help="Number of endpoints.")
+@click.option("--payload-bytes", type=click.IntRange(40), default=500, show_default=True, help="Payload size in bytes.")
 @click.option("--workers", type=click.IntRange(1), default=2, show_default=True, help="Dispatcher processes.")
 @click.option("--gateways", type=click.IntRange(1), default=1, show_default=True, help="Gateway processes.")
-@click.option("--rate", type=Finite(1), default=4_000.0, show_default=True, help="Posts per second.")
+@click.option("--rate", type=Finite(1), default=4_000.0, show_default=True, help="Events sent per second.")
 @click.option(
     "--seconds",
     type=Finite(0),
     default=15.0,
     show_default=True,
-    help="For how long they are posted; 0: not at all.",
+    help="Duration of the steady load. Use 0 to skip it.",
 )
 @json_option
 @click.pass_obj
@@ -129,73 +127,78 @@ def bench_command(
     rate: float,
     seconds: float,
 ) -> None:
-    """Drain a backlog and keep up with posts, beside two floors: the bare client, and the queue without HTTP.
+    """Measure backlog drain rate and sustained throughput.
 
-    It brings its own database and receiver, and touches no other. Shows rates, times, what each party spent of the
-    processor, and how that stands to what is wanted, which counts on an idle machine with two cores only. Compare only
-    numbers of one machine.
+    Compares them with two baselines: the HTTP client alone, and the queue without HTTP. Reports rates, latencies and
+    CPU time per component. The targets assume an idle two-core machine. Compare results only from the same machine.
+    Uses its own temporary database and receiver.
     """
     load = steady.Load(rate, seconds, endpoints, payload_bytes, gateways, workers, in_turn=True) if seconds else None
     with measuring():
         report = bench.run(bench.Plan(Shape(events, endpoints, payload_bytes), workers, load), told(streams))
-    streams.done("measured")
+    streams.done("the measurement finished")
     streams.line(bench_report.as_json(report) if streams.json else bench_report.text(report))
-    faults = [f"{report.drain.lost:,} deliveries of the backlog are lost"] if report.drain.lost else []
+    faults = [f"{report.drain.lost:,} backlog deliveries were lost"] if report.drain.lost else []
     if faults := faults + (report.sustained.steady.faults() if report.sustained else []):
         raise CommandFailed("; ".join(faults))
 
 
 @command.command("steady", epilog=example("relay loadtest steady --rate 500 --seconds 10"))
-@click.option("--rate", type=Finite(1), default=500.0, show_default=True, help="Posts per second.")
-@click.option("--seconds", type=Finite(1), default=10.0, show_default=True, help="For how long.")
+@click.option("--rate", type=Finite(1), default=500.0, show_default=True, help="Events sent per second.")
+@click.option("--seconds", type=Finite(1), default=10.0, show_default=True, help="Duration of the load.")
 @click.option(
     "--arrivals",
     type=click.Choice([each.value for each in Arrivals]),
     default=Arrivals.CONSTANT.value,
     show_default=True,
-    help="At even distances, or as chance has it.",
+    help="Send events at even or random intervals.",
 )
-@click.option("--endpoints", type=click.IntRange(1), default=1, show_default=True, help="Endpoints there are.")
-@click.option(
-    "--fan-out", type=click.IntRange(1), help="Endpoints that get each event, in turn; by default all of them."
-)
+@click.option("--endpoints", type=click.IntRange(1), default=1, show_default=True, help="Number of endpoints.")
+@click.option("--fan-out", type=click.IntRange(1), help="Endpoints per event, chosen round-robin. Defaults to all.")
 @click.option(
     "--payload-bytes",
     type=click.IntRange(40),
     multiple=True,
     default=[500],
     show_default=True,
-    help="Size of each event; given several times, the sizes in turn.",
+    help="Payload size in bytes. Repeat to alternate between sizes.",
+)
+@click.option("--fail", type=SHARE, default=0.0, metavar="SHARE", help="Fraction of delivery requests that return 500.")
+@click.option(
+    "--throttle",
+    type=TIMED,
+    metavar="SHARE:SECONDS",
+    help="Fraction of requests that return 429, and their Retry-After.",
 )
 @click.option(
-    "--fail", type=SHARE, default=0.0, metavar="SHARE", help="Of all requests to endpoints, so many get a 500."
+    "--slow", type=TIMED, metavar="SHARE:SECONDS", help="Fraction of requests that return 200 late, and their delay."
 )
-@click.option("--throttle", type=TIMED, metavar="SHARE:SECONDS", help="So many get a 429 that asks to wait so long.")
-@click.option("--slow", type=TIMED, metavar="SHARE:SECONDS", help="So many get their 200 after so long.")
-@click.option("--dead", type=SHARE, default=0.0, metavar="SHARE", help="Of all endpoints, so many refuse connections.")
-@click.option("--seed", type=int, default=0, show_default=True, help="What chance begins with.")
+@click.option("--dead", type=SHARE, default=0.0, metavar="SHARE", help="Fraction of endpoints that refuse connections.")
+@click.option("--seed", type=int, default=0, show_default=True, help="Random seed.")
 @click.option("--gateways", type=click.IntRange(1), default=1, show_default=True, help="Gateway processes.")
 @click.option("--dispatchers", type=click.IntRange(1), default=1, show_default=True, help="Dispatcher processes.")
 @click.option(
-    "--auth", type=click.Choice([Proof.BEARER.value, Proof.HMAC.value]), help="How each post proves whose it is."
+    "--auth",
+    type=click.Choice([Proof.BEARER.value, Proof.HMAC.value]),
+    help="Authentication method for sending events.",
 )
 @output_option
 @json_option
 @click.pass_obj
 def steady_command(streams: Streams, /, output: Path | None, force: bool, **wanted: Unpack[_Wanted]) -> None:
-    """Post events at a constant rate, and show how long each took to be accepted and to arrive.
+    """Send events at a constant rate and measure ingest and delivery latency.
 
-    Posts leave at times fixed in advance, so a stall shows instead of slowing the load down. An event has arrived when
-    its endpoint has answered with 200. Shows what is owed and how much memory is taken meanwhile, and fails if
-    something that was accepted is lost. It brings its own database and receiver, and touches no other.
+    The load is open-loop: requests follow a fixed schedule, so a stall shows up as latency instead of reducing the
+    load. An event counts as delivered when its endpoint returns 200. Reports backlog and memory use over time, and
+    fails if an accepted event is lost. Uses its own temporary database and receiver.
     """
     load = _load(wanted)
     with measuring():
         report, machine = steady.run(load, told(streams))
     if output is not None:
-        with _files("the result could not be written"):
+        with _files("Cannot write the results"):
             write_whole(output, steady_report.result(report, machine), replace=force)
-    streams.done("measured")
+    streams.done("the measurement finished")
     streams.line(steady_report.as_json(report) if streams.json else steady_report.text(report))
     if faults := report.faults():
         raise CommandFailed("\n".join(faults))
@@ -229,13 +232,17 @@ def _load(wanted: _Wanted) -> steady.Load:
     "knobs",
     type=click.Choice([each.name for each in sweep.KNOBS]),
     multiple=True,
-    help="What to turn; given several times, each; by default all.",
+    help="Setting to vary. Repeatable. Defaults to all.",
 )
 @click.option(
-    "--value", "values", type=click.IntRange(1), multiple=True, help="Of a single knob these values instead of its own."
+    "--value",
+    "values",
+    type=click.IntRange(1),
+    multiple=True,
+    help="Value to test instead of the defaults. Repeatable. Requires one --knob.",
 )
 @click.option(
-    "--events", type=click.IntRange(100), default=30_000, show_default=True, help="Events in each backlog, at most."
+    "--events", type=click.IntRange(100), default=30_000, show_default=True, help="Maximum events in each backlog."
 )
 @click.option(
     "--rate",
@@ -244,20 +251,20 @@ def _load(wanted: _Wanted) -> steady.Load:
     multiple=True,
     default=[500.0, 2000.0, 4000.0],
     show_default=True,
-    help="Posts per second of steady loads; given several times, each.",
+    help="Events per second for a steady load. Repeatable.",
 )
 @click.option(
     "--seconds",
     type=Finite(0),
     default=8.0,
     show_default=True,
-    help="For how long each steady load; 0: none at all.",
+    help="Duration of each steady load. Use 0 to skip them.",
 )
 @click.option(
     "--page",
     type=click.Path(dir_okay=False, exists=True, path_type=Path),
     metavar="FILE",
-    help="Write tables into this page's part named sweep, and plots into the folder beside it that has its name.",
+    help="Write tables into this page's sweep section, and plots into the adjacent directory of the same name.",
 )
 @output_option
 @json_option
@@ -265,29 +272,30 @@ def _load(wanted: _Wanted) -> steady.Load:
 def sweep_command(
     streams: Streams, /, page: Path | None, output: Path | None, force: bool, **wanted: Unpack[_Turned]
 ) -> None:
-    """Drain a backlog and keep up with loads under one configuration after the other, and say what to change first.
+    """Compare configurations and recommend which setting to tune first.
 
-    Turns one knob at a time: dispatcher processes, claim batch, pool, requests under way in a process and to an
-    endpoint; then gateway and dispatcher processes under steady loads. Takes some minutes. It may be interrupted:
-    what was measured by then is shown and kept. Fails if a configuration could not be measured or lost something.
-    Each configuration has a database and receivers of its own, and no others are touched.
+    Drains a backlog while varying one setting at a time: dispatcher processes, claim batch size, connection pool size,
+    and concurrency per process and per endpoint. Then varies gateway and dispatcher processes under steady load.
+
+    Takes several minutes. If you interrupt it, the results so far are shown and saved. Fails if a configuration cannot
+    be measured or loses events. Each configuration uses its own temporary database and receivers.
     """
     plan = _plan(wanted)
     if page is not None:
-        with _files("the page cannot be written"):
+        with _files("Cannot write the page"):
             sweep_report.look_at_page(page)
 
     def keep(measured: sweep.Sweep) -> None:
         if output is not None:
-            with _files("the result could not be written"):
+            with _files("Cannot write the results"):
                 write_whole(output, sweep.written(measured), replace=force or len(measured.measured) > 1)
 
     with measuring():
         measured = sweep.run(plan, told(streams), keep)
     if page is not None:
-        with _files("the page could not be written"):
+        with _files("Cannot write the page"):
             sweep_report.write_page(page, measured)
-    streams.done("measured")
+    streams.done("the measurement finished")
     streams.line(sweep.written(measured) if streams.json else sweep_report.text(measured))
     if not measured.is_whole:
         raise click.Abort
@@ -299,7 +307,7 @@ def _plan(wanted: _Turned) -> sweep.Plan:
     knobs = tuple(each for each in sweep.KNOBS if not wanted["knobs"] or each.name in wanted["knobs"])
     if wanted["values"]:
         if len(knobs) > 1:
-            raise click.UsageError("--value goes with one --knob, whose values they are.")
+            raise click.UsageError("--value requires exactly one --knob.")
         knobs = (replace(knobs[0], values=wanted["values"]),)
     return sweep.Plan(
         knobs=knobs,
@@ -311,7 +319,7 @@ def _plan(wanted: _Turned) -> sweep.Plan:
 
 @contextmanager
 def _files(what: str) -> Iterator[None]:
-    """Turn a file that cannot be written into a command that failed."""
+    """Convert file errors to `CommandFailed`."""
     try:
         yield
     except (OSError, LookupError) as fault:
@@ -319,72 +327,76 @@ def _files(what: str) -> Iterator[None]:
 
 
 @command.command("quorum", epilog=example("relay loadtest quorum --rate 200 --seconds 10"))
-@click.option("--rate", type=Finite(1), default=500.0, show_default=True, help="Posts per second.")
-@click.option("--seconds", type=Finite(1), default=30.0, show_default=True, help="For how long, each time.")
-@click.option("--payload-bytes", type=click.IntRange(40), default=500, show_default=True, help="Size of each event.")
+@click.option("--rate", type=Finite(1), default=500.0, show_default=True, help="Events sent per second.")
+@click.option("--seconds", type=Finite(1), default=30.0, show_default=True, help="Duration of each run.")
+@click.option("--payload-bytes", type=click.IntRange(40), default=500, show_default=True, help="Payload size in bytes.")
 @json_option
 @click.pass_obj
 def quorum_command(streams: Streams, rate: float, seconds: float, payload_bytes: int) -> None:
-    """Post events at a constant rate, each confirmed by two of three servers, and show what that wait costs.
+    """Measure the latency cost of confirming each event on two of three database servers.
 
-    Beside it, in the same run: the same load confirmed by one server, and how long a commit takes to be on two servers
-    without Relay. It brings its own servers, all on this machine, and touches no other. Says whether the 202 was as
-    quick as wanted, which counts on an idle machine only.
+    Compares it with the same load confirmed by one server, and with a replicated commit without Relay. The latency
+    target for the 202 response assumes an idle machine. Uses its own temporary servers on this machine.
     """
     with measuring():
         report = quorum.run(quorum.Plan(rate, seconds, payload_bytes), told(streams))
-    streams.done("measured")
+    streams.done("the measurement finished")
     streams.line(quorum.as_json(report) if streams.json else quorum.text(report))
 
 
 @command.command("fairness", epilog=example("relay loadtest fairness --rate 100 --rounds 1"))
-@click.option("--rate", type=Finite(1), default=200.0, show_default=True, help="Posts per second.")
-@click.option("--seconds", type=Finite(1), default=10.0, show_default=True, help="For how long, each time.")
-@click.option("--healthy", type=click.IntRange(1), default=100, show_default=True, help="Endpoints that answer.")
-@click.option("--owed", type=click.IntRange(1), default=10_000, show_default=True, help="Events owed to the others.")
-@click.option("--dead", type=click.IntRange(1), default=100, show_default=True, help="Dead endpoints.")
-@click.option("--rounds", type=click.IntRange(1), default=3, show_default=True, help="How often all is measured.")
-@click.option("--payload-bytes", type=click.IntRange(40), default=500, show_default=True, help="Size of each event.")
+@click.option("--rate", type=Finite(1), default=200.0, show_default=True, help="Events sent per second.")
+@click.option("--seconds", type=Finite(1), default=10.0, show_default=True, help="Duration of each run.")
+@click.option("--healthy", type=click.IntRange(1), default=100, show_default=True, help="Number of healthy endpoints.")
+@click.option(
+    "--owed",
+    type=click.IntRange(1),
+    default=10_000,
+    show_default=True,
+    help="Backlog of the failing endpoints, in events.",
+)
+@click.option("--dead", type=click.IntRange(1), default=100, show_default=True, help="Number of unreachable endpoints.")
+@click.option("--rounds", type=click.IntRange(1), default=3, show_default=True, help="Number of repetitions.")
+@click.option("--payload-bytes", type=click.IntRange(40), default=500, show_default=True, help="Payload size in bytes.")
 @json_option
 @click.pass_obj
 def fairness_command(
     streams: Streams, rate: float, seconds: float, healthy: int, owed: int, dead: int, rounds: int, payload_bytes: int
 ) -> None:
-    """Post events to healthy endpoints at a constant rate, alone and beside bad ones, and show what those cost them.
+    """Measure how much failing endpoints slow down deliveries to healthy ones.
 
-    In turns, in one run: alone, beside one endpoint that hangs with a deep backlog, and beside dead ones (connections
-    refused, connections swallowed, names without an address). It brings its own database and receivers, and touches no
-    other. Says whether the difference is as small as wanted, which counts on an idle machine only.
+    Sends a constant load to healthy endpoints in three situations: alone, next to a hanging endpoint with a large
+    backlog, and next to unreachable endpoints (refused connections, dropped connections and unresolvable hostnames).
+    The target assumes an idle machine. Uses its own temporary database and receivers.
     """
     plan = fairness.Plan(rate, seconds, healthy, owed, dead, rounds, payload_bytes)
     with measuring():
         report = fairness.run(plan, told(streams))
-    streams.done("measured")
+    streams.done("the measurement finished")
     streams.line(fairness.as_json(report) if streams.json else fairness.text(report))
 
 
 @command.command("fan-out", epilog=example("relay loadtest fan-out --rounds 1"))
-@click.option("--endpoints", type=click.IntRange(2), default=1_000, show_default=True, help="Endpoints of each event.")
-@click.option("--events", type=click.IntRange(1), default=20, show_default=True, help="Events for each of them.")
+@click.option("--endpoints", type=click.IntRange(2), default=1_000, show_default=True, help="Endpoints per event.")
+@click.option("--events", type=click.IntRange(1), default=20, show_default=True, help="Events per endpoint.")
 @click.option("--workers", type=click.IntRange(1), default=4, show_default=True, help="Processes that record acks.")
-@click.option("--rounds", type=click.IntRange(1), default=3, show_default=True, help="How often both are measured.")
+@click.option("--rounds", type=click.IntRange(1), default=3, show_default=True, help="Number of repetitions.")
 @json_option
 @click.pass_obj
 def fan_out_command(streams: Streams, endpoints: int, events: int, workers: int, rounds: int) -> None:
-    """Record the acks of many endpoints that share a receipt, beside as many that have receipts of their own.
+    """Compare the cost of recording acks on a shared receipt and on separate receipts.
 
-    Several processes claim and record at once, without HTTP. It brings its own database, and touches no other. Fails if
-    a receipt does not close exactly once; says whether sharing one costs as little as wanted, which counts on an idle
-    machine only.
+    Several processes claim and record deliveries concurrently, without HTTP. Fails unless every receipt closes exactly
+    once. The target assumes an idle machine. Uses its own temporary database.
     """
     with measuring():
         report = fanout.run(fanout.Plan(endpoints, events, workers, rounds), told(streams))
-    streams.done("measured")
+    streams.done("the measurement finished")
     streams.line(fanout.as_json(report) if streams.json else fanout.text(report))
 
 
 def told(streams: Streams) -> Callable[[str], None]:
-    """What hears of progress: a person, on a terminal."""
+    """Return a callback that prints progress if stderr is a terminal."""
 
     def tell(line: str) -> None:
         if sys.stderr.isatty():
@@ -395,8 +407,8 @@ def told(streams: Streams) -> Callable[[str], None]:
 
 @contextmanager
 def measuring() -> Iterator[None]:
-    """Turn a measurement that failed into a command that failed."""
+    """Convert measurement errors to `CommandFailed`."""
     try:
         yield
     except (RuntimeError, EmbeddedFault) as fault:
-        raise CommandFailed(f"the measurement failed: {fault}") from fault
+        raise CommandFailed(f"The measurement failed: {fault}") from fault

@@ -1,6 +1,6 @@
-"""`relay testkit`: the configurable receiver in the foreground.
+"""`relay testkit`: run the test receiver in the foreground.
 
-Owns the arguments. It is a crew of one like the other services, so its stop and its restarts are theirs.
+It runs as a pool of one worker, so it stops and restarts like the other services.
 """
 
 from __future__ import annotations
@@ -22,11 +22,13 @@ from relay.process.sockets import address_of, url_of
 @json_option
 @click.pass_obj
 def command(streams: Streams) -> None:
-    """Run a receiver at RELAY_TESTKIT_BIND that behaves well, badly or oddly on demand.
+    """Run a test receiver at RELAY_TESTKIT_BIND that simulates healthy and failing endpoints.
 
-    The first part of a url's path is the mode, like /ok, /verify or /slow?ms=200; `GET /` lists them, and `GET
-    /received` tells what arrived. It also plays Telegram's Bot API and Discord's webhooks: RELAY_TELEGRAM_URL is its
-    address then, and RELAY_DISCORD_URL its address and /api.
+    The first path segment selects the mode, such as /ok, /verify or /slow?ms=200. `GET /` lists the modes, and `GET
+    /received` lists the requests received.
+
+    It also simulates the Telegram Bot API and Discord webhooks. Set RELAY_TELEGRAM_URL to its address, and
+    RELAY_DISCORD_URL to its address followed by /api.
     """
     settings = read_settings()
     prepare_log(settings)
@@ -39,7 +41,7 @@ def command(streams: Streams) -> None:
             if streams.json:
                 streams.record({"running": "testkit", "url": url})
             else:
-                streams.line(f"testkit receiver at {url}; Ctrl-C stops it")
+                streams.line(f"Test receiver running at {url}. Press Ctrl-C to stop.")
             await running.watch()
 
     run(body)

@@ -1,7 +1,4 @@
-"""`relay up`: everything on this machine.
-
-Owns the arguments, and what a person sees while it starts, runs and stops.
-"""
+"""`relay up`: run all of Relay on this machine."""
 
 from __future__ import annotations
 
@@ -21,38 +18,40 @@ from relay.cli.output.welcome import welcome
 from relay.settings import Settings
 
 DEFAULTS = {"RELAY_METRICS_BIND": "127.0.0.1:9091"}
-"""On a person's machine the metrics are that person's business."""
+"""On a development machine, metrics are served only on loopback."""
 
 QUORUM_OF_THREE = "2"
-"""With three servers any one of them may be lost."""
+"""A quorum of two tolerates the loss of any one of three servers."""
 
 
 @click.command("up", epilog=example("relay up --dev --demo"))
-@click.option("--dev", is_flag=True, help="Allow private endpoints, plain http and any port; start the receiver.")
-@click.option("--demo", is_flag=True, help="With --dev: send an event, and show its receipt closing.")
+@click.option(
+    "--dev", is_flag=True, help="Allow private addresses, plain HTTP and any port, and start the test receiver."
+)
+@click.option("--demo", is_flag=True, help="Send a sample event and show its receipt. Requires --dev.")
 @workers_option
 @click.option(
     "--data",
     type=click.Path(path_type=Path, file_okay=False),
     metavar="DIR",
-    help="Folder of the database, made if missing [RELAY_DATA_DIR].",
+    help="Data directory of the embedded database, created if missing [RELAY_DATA_DIR].",
 )
 @click.option(
     "--replicas",
     type=click.Choice(["1", "3"]),
     default="1",
     show_default=True,
-    help="Servers of the database: with 3, two of them hold every event before its 202.",
+    help="Number of database servers. With 3, each event is stored on two before Relay returns 202.",
 )
 @json_option
 @click.pass_obj
 def command(streams: Streams, dev: bool, demo: bool, workers: int | None, data: Path | None, replicas: str) -> None:
-    """Run the gateway and the dispatcher here, with a database of their own unless DATABASE_URL names one.
+    """Run the gateway and dispatcher, with an embedded database unless DATABASE_URL is set.
 
-    The database is migrated first. Ctrl-C, or SIGTERM, stops all of it in order.
+    Runs migrations first. Ctrl-C or SIGTERM shuts everything down gracefully.
     """
     if demo and not dev:
-        raise click.UsageError("--demo sends to the receiver that --dev starts: add --dev.")
+        raise click.UsageError("--demo needs the test receiver. Add --dev.")
     command_line = {} if workers is None else {"RELAY_WORKERS": str(workers)}
     if dev:
         command_line["RELAY_ALLOW_PRIVATE_ENDPOINTS"] = "true"
@@ -84,7 +83,7 @@ def command(streams: Streams, dev: bool, demo: bool, workers: int | None, data: 
         async with site as running:
             await _greet(running, settings, streams, demo=demo)
             if not streams.json:
-                streams.line("\nCtrl-C stops everything.")
+                streams.line("\nPress Ctrl-C to stop.")
             await running.watch()
 
     run(body)
@@ -92,7 +91,7 @@ def command(streams: Streams, dev: bool, demo: bool, workers: int | None, data: 
 
 
 async def _greet(site: Site, settings: Settings, streams: Streams, *, demo: bool) -> None:
-    """Say where everything is, and show the demonstration if it is wanted and there is a key for it."""
+    """Print the welcome message, then run the demo if it was requested and no API key is missing."""
     lacks_key = site.asks_for_keys and settings.api_key is None
     welcome(site, streams, with_demo=demo and not lacks_key)
     if demo and lacks_key:
@@ -102,7 +101,7 @@ async def _greet(site: Site, settings: Settings, streams: Streams, *, demo: bool
 
 
 async def _demonstrate(site: Site, settings: Settings, streams: Streams) -> None:
-    """Run the demonstration in a thread, and let it end early if it is interrupted."""
+    """Run the demo in a thread, and signal it to stop on cancellation."""
     stopped = threading.Event()
     try:
         await asyncio.to_thread(Demonstration(site, settings, streams, stopped).run)
