@@ -1,4 +1,4 @@
-"""The API's description as the tests read it."""
+"""Helpers for reading the OpenAPI document."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ DOCUMENT = description("1.2.3")
 
 
 def operations(document: Any = DOCUMENT) -> dict[str, Any]:
-    """Each operation by its id, with its `method` and its `path` in it."""
+    """Return the operations by ID, each with its `method` and `path` added."""
     return {
         operation["operationId"]: {**operation, "method": method.upper(), "path": path}
         for path, methods in document["paths"].items()
@@ -20,7 +20,7 @@ def operations(document: Any = DOCUMENT) -> dict[str, Any]:
 
 
 def contents() -> Iterator[tuple[str, str, dict[str, Any]]]:
-    """Whatever is sent or answered: the operation, a word for which of it, and what is said of the media type."""
+    """Yield the operation ID, a label and the media type object of every request and response body."""
     for name, operation in operations().items():
         bodies = operation.get("requestBody", {}).get("content", {})
         answers = {

@@ -1,4 +1,4 @@
-"""`POST /v1/receipts/{id}/acks`: an endpoint's own word that it has processed an event."""
+"""Tests for explicit acknowledgments: `POST /v1/receipts/{id}/acks`."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.support.world import Ear, real_ambient
 
 
 async def received(world: World) -> Any:
-    """An event that its endpoint has received and not acked."""
+    """Return an event that its endpoint has received but not acknowledged."""
     await world.create(name="ledger", ack="explicit")
     accepted = await world.post_event()
     await world.attempt(DeliveryMove.RECEIVE, OutcomeClass.SUCCESS)
@@ -28,7 +28,6 @@ async def received(world: World) -> Any:
 
 
 async def ack(world: World, receipt: str, **body: object) -> Reply:
-    """Ack something of a receipt."""
     return await world.send("POST", f"/v1/receipts/{receipt}/acks", body)
 
 
@@ -68,7 +67,7 @@ async def test_an_ack_names_its_consumer_as_well(world: World) -> None:
 
 @pytest.mark.parametrize("removed_first", [True, False])
 async def test_a_name_acks_nothing_of_the_endpoint_that_had_it_before(world: World, removed_first: bool) -> None:
-    """An endpoint is replaced by one that was owed the event too, and takes its name."""
+    """An endpoint is removed, and another endpoint with a delivery of the same event takes its name."""
     made = [await world.create(name=name, ack="explicit") for name in ("one", "other")]
     old, new = made if removed_first else reversed(made)
     receipt = (await world.post_event())["receipt_id"]
@@ -98,7 +97,7 @@ async def test_an_ack_is_taken_before_the_answer_to_its_delivery(world: World) -
 
 
 async def test_acks_that_come_together_share_their_transactions(world: World) -> None:
-    """Each gets its own answer; of one receipt, one closes it."""
+    """Each ack gets its own response, and exactly one of them closes the receipt."""
     for number in range(20):
         await world.create(name=f"n-{number}", ack="explicit")
     accepted = await world.post_event()
@@ -169,7 +168,7 @@ async def test_a_late_ack_takes_a_dead_letter_off_the_list(world: World) -> None
 
 
 async def test_a_database_that_is_away_is_told_to_all_who_wait_at_once() -> None:
-    """Else each transaction would wait for it anew, and whoever stands last for all of them."""
+    """Otherwise each transaction would time out in turn, and the last caller would wait for all of them."""
     asked: list[int] = []
 
     class Unavailable:

@@ -1,4 +1,4 @@
-"""Claims about the audit: each change is entered once and names who asked for it, nothing else is, and it stays so."""
+"""Tests for the audit log: each change gets one immutable entry that names its actor, and nothing else gets one."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ NOBODY = "0" * 32
 
 @dataclass(frozen=True, slots=True)
 class Asked:
-    """A call that changes something, and what its entry says then; a subject of None is whatever the answer's id is."""
+    """A mutating request and its expected audit entry. A `subject` of None means the ID in the response."""
 
     path: str
     action: str
@@ -41,7 +41,7 @@ class Asked:
 
 
 Case = Callable[[World], Awaitable[Asked]]
-"""Prepares a change."""
+"""A function that sets up a change."""
 
 
 async def an_endpoint(world: World) -> str:
@@ -132,15 +132,15 @@ CASES: dict[tuple[str, str], Case] = {
 }
 
 ON_RECORD_ELSEWHERE = {
-    ("POST", "/v1/receipts/{id}/acks"): "is the endpoint's own word, in the receipt's timeline",
-    ("POST", "/v1/endpoints/{id}/test"): "is an event, which has a receipt with its source",
+    ("POST", "/v1/receipts/{id}/acks"): "recorded in the receipt's timeline",
+    ("POST", "/v1/endpoints/{id}/test"): "recorded as an event, whose receipt names the source",
 }
 
 each_change = pytest.mark.parametrize(("method", "route"), CASES)
 
 
 async def as_operator(world: World) -> None:
-    """From now on every call is that of the key `ops`."""
+    """Authenticate all later requests with the operator key `ops`."""
     made = await world.credentials.key("operator", name="ops")
     world.shown[:] = [bearer(made.secret)]
 
@@ -201,16 +201,16 @@ async def test_a_change_of_what_there_is_not_is_not_entered(world: World, method
 
 
 REFUSED = {
-    "a name that is taken": ("POST", "/v1/endpoints", {"url": URL, "name": "ledger"}, 422),
-    "a url that is refused": ("POST", "/v1/endpoints", {"url": "ftp://example.com"}, 422),
-    "a key that is there": ("POST", "/v1/keys", {"name": "ops", "scopes": ["read"]}, 422),
-    "a tenant that is there": ("POST", "/v1/tenants", {"id": TENANT, "name": "x"}, 422),
-    "a tenant that is so already": ("PATCH", f"/v1/tenants/{TENANT}", {"strict_schemas": False}, 200),
-    "a tenant in use": ("DELETE", f"/v1/tenants/{TENANT}", None, 409),
-    "other bytes under a schema's name": ("PUT", "/v1/schemas/invoice.paid/v1", {"type": "array"}, 409),
-    "the same bytes again": ("PUT", "/v1/schemas/invoice.paid/v1", {"type": "object"}, 200),
-    "a dry run": ("POST", "/v1/dead-letters/discard", {"dry_run": True}, 202),
-    "nothing to send again": ("POST", "/v1/dead-letters/redrive", {"consumer": "ledger"}, 202),
+    "duplicate endpoint name": ("POST", "/v1/endpoints", {"url": URL, "name": "ledger"}, 422),
+    "rejected URL": ("POST", "/v1/endpoints", {"url": "ftp://example.com"}, 422),
+    "duplicate key name": ("POST", "/v1/keys", {"name": "ops", "scopes": ["read"]}, 422),
+    "duplicate tenant": ("POST", "/v1/tenants", {"id": TENANT, "name": "x"}, 422),
+    "unchanged tenant": ("PATCH", f"/v1/tenants/{TENANT}", {"strict_schemas": False}, 200),
+    "tenant in use": ("DELETE", f"/v1/tenants/{TENANT}", None, 409),
+    "conflicting schema": ("PUT", "/v1/schemas/invoice.paid/v1", {"type": "array"}, 409),
+    "identical schema": ("PUT", "/v1/schemas/invoice.paid/v1", {"type": "object"}, 200),
+    "dry run": ("POST", "/v1/dead-letters/discard", {"dry_run": True}, 202),
+    "nothing to re-drive": ("POST", "/v1/dead-letters/redrive", {"consumer": "ledger"}, 202),
 }
 
 
@@ -273,7 +273,7 @@ async def test_a_change_whose_entry_cannot_be_written_is_not_made(world: World) 
 
     await create("first")
     with pytest.raises(StoreRefused):
-        await create("second")  # an author has one entry
+        await create("second")  # An `Author` carries the ID of a single entry.
     assert [each["name"] for each in await world.sql("select name from endpoints")] == ["first"]
 
 

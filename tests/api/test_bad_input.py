@@ -1,4 +1,4 @@
-"""Claims about what is no good: each a problem document with a stable code, and nothing half-written."""
+"""Tests for invalid input: it returns a problem document with a stable code and leaves no partial writes."""
 
 from __future__ import annotations
 
@@ -117,13 +117,13 @@ REFUSED_URLS = {
 
 
 def assert_problem(reply: Reply) -> None:
-    """A refusal of the client's doing, told as one."""
+    """Assert that the response is a 4xx problem document."""
     assert 400 <= reply.status < 500, reply
     assert reply.code
 
 
 async def stored(world: World) -> list[int]:
-    """How much there is of everything that an endpoint consists of."""
+    """Return the row count of each table that stores part of an endpoint."""
     (counts,) = await world.sql(
         "select (select count(*) from endpoints), (select count(*) from endpoint_state), (select count(*) from secrets)"
     )
@@ -132,7 +132,6 @@ async def stored(world: World) -> list[int]:
 
 @pytest.mark.parametrize(("pointer", "body"), INVALID)
 async def test_a_bad_field_is_named(world: World, pointer: str, body: dict[str, Any]) -> None:
-    """What is no pattern (`order.%`, `order.creat?`, `order.*.paid`) is refused."""
     before = await stored(world)
     reply = await world.send("POST", ENDPOINTS, body)
     assert (reply.status, reply.code) == (422, "invalid")

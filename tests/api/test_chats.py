@@ -1,4 +1,4 @@
-"""Claims about chat endpoints in the API: what they need, what they cannot have, and that their tokens stay inside."""
+"""Tests for chat endpoints: required fields, unsupported options, and token secrecy."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from relay.domain.delivery.backoff import FOR_A_DAY
 from relay.domain.endpoints.config import Destination
 from relay.domain.ids import ENDPOINT, parse
 from relay.services import ServiceDeps
-from relay.transports.chat import Platforms
+from relay.transports.base import Platforms
 from tests.api.database import async_fixture
 from tests.api.world import ENDPOINTS, JSON, URL, World
 from tests.support.asgi import Reply, call
@@ -26,7 +26,7 @@ DISCORD = {"url": "discord://4711", "secret": HOOK}
 
 
 async def destination(world: World, endpoint: Any) -> Destination:
-    """The endpoint as the dispatcher reads it."""
+    """Return the endpoint as the dispatcher reads it."""
     key = parse(ENDPOINT, endpoint["id"])
     read = (await world.destinations.read([key]))[key]
     assert isinstance(read, Destination)
@@ -60,7 +60,7 @@ async def test_a_chat_is_written_to_slowly_and_for_long_unless_otherwise_wanted(
 
 
 async def test_a_chats_token_is_shown_at_its_creation_and_never_again(world: World) -> None:
-    """And it is in no row of the database but for its ciphertext."""
+    """The database also holds the token only in encrypted form."""
     for fields in (TELEGRAM, DISCORD):
         made = await world.create(**fields)
         path = f"{ENDPOINTS}/{made['id']}"
@@ -68,7 +68,7 @@ async def test_a_chats_token_is_shown_at_its_creation_and_never_again(world: Wor
         hidden = str(fields["secret"]).rpartition(":")[2]
         assert not [reply for reply in replies if hidden.encode() in reply.body]
         for table in ("endpoints", "endpoint_state", "secrets"):
-            rows = await world.sql(f"select t::text as row from {table} t")  # noqa: S608 - of the names above
+            rows = await world.sql(f"select t::text as row from {table} t")  # noqa: S608 - the table names are constants
             assert not [row for row in rows if hidden in row["row"]]
 
 
@@ -127,12 +127,12 @@ PASTED = [
     (f"https://chats.example.com/telegram/bot{BOT}/sendMessage", BOT, "telegram://"),
     (f"https://chats.example.com/discord/webhooks/4711/{HOOK}", HOOK, "discord://4711"),
 ]
-"""Urls as the platforms show them, at their own addresses and at the configured ones, with the token and the advice."""
+"""URLs copied from a platform (default or configured address), each with its token and the expected hint."""
 
 
 @async_fixture
 async def world_with_platforms(world: World) -> AsyncIterator[World]:
-    """A world whose platforms are at an address of its own."""
+    """Configure custom base URLs for the chat platforms."""
     deps: ServiceDeps = world.api.state.deps
     base = "https://chats.example.com"
     world.api.state.deps = replace(deps, platforms=Platforms(telegram=f"{base}/telegram", discord=f"{base}/discord"))
@@ -206,7 +206,7 @@ async def test_a_secret_of_an_endpoint_that_nobody_has_is_not_rotated(world: Wor
 
 @async_fixture
 async def private_world(world: World) -> AsyncIterator[World]:
-    """A world whose platforms are said to be on loopback."""
+    """Configure loopback base URLs for the chat platforms."""
     deps: ServiceDeps = world.api.state.deps
     base = "https://127.0.0.1"
     world.api.state.deps = replace(deps, platforms=Platforms(telegram=base, discord=base))

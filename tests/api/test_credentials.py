@@ -1,4 +1,4 @@
-"""Claims about the calls on keys, sources and tenants, and about what each scope may call."""
+"""Tests for the key, source and tenant routes, and for the permissions of each scope."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ OTHER = "acct_other"
 
 
 async def administered(world: World, *scopes: str) -> None:
-    """From now on the tests' requests show a key with these scopes."""
+    """Authenticate all later requests with a new key that has these scopes."""
     world.shown[:] = [bearer((await world.credentials.key(*scopes)).secret)]
 
 
@@ -130,7 +130,7 @@ async def test_nobody_makes_a_key_that_may_more_than_itself(world: World) -> Non
 
 
 async def behind(world: World, changed: str, *call: Any) -> Reply:
-    """What a call is answered that changes credentials, and waits for a change of them that came before it."""
+    """Send a request that blocks behind a concurrent credential change, and return its response."""
 
     async def it_waits() -> bool:
         waiting = "select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
@@ -142,7 +142,7 @@ async def behind(world: World, changed: str, *call: Any) -> Reply:
             await holder.execute("update versions set credentials = credentials + 1")
             await holder.execute(changed)
             calling = asyncio.create_task(world.send(*call))
-            await eventually(it_waits, DEADLINE, "the change waits for the one before it")
+            await eventually(it_waits, DEADLINE, "the request is blocked by the concurrent change")
     finally:
         await holder.close()
     return await calling
@@ -152,12 +152,12 @@ async def behind(world: World, changed: str, *call: Any) -> Reply:
 async def test_a_change_that_others_came_before_is_made_if_its_caller_still_may(
     world: World, revoked: str, status: int
 ) -> None:
-    """A key that is being revoked makes no successor, and any other waits for its turn."""
+    """A key that is being revoked cannot create a successor. Any other key waits and then succeeds."""
     await administered(world, "admin")
     caller = await created(world, KEYS, name="caller", scopes=["admin"])
     await created(world, KEYS, name="other", scopes=["admin"])
     world.shown[:] = [bearer(caller["secret"])]
-    revoking = f"update keys set revoked_at = now() where name = '{revoked}'"  # noqa: S608 - of these two
+    revoking = f"update keys set revoked_at = now() where name = '{revoked}'"  # noqa: S608 - the name is a test parameter
     reply = await behind(world, revoking, "POST", KEYS, {"name": "successor", "scopes": ["admin"]})
     assert reply.status == status
     made = await world.sql("select actor from audit where name = 'successor'")
@@ -201,7 +201,7 @@ async def test_an_operator_works_in_the_tenant_that_it_names(world: World) -> No
 
 
 async def test_an_operators_key_is_ended_by_operators_only(world: World) -> None:
-    """Also where it lies in a tenant that has an admin of its own."""
+    """This holds even if the key belongs to a tenant that has its own admin."""
     await administered(world, "operator")
     operators = list(world.shown)
     key = await created(world, KEYS, name="ops", scopes=["operator"])
@@ -214,7 +214,7 @@ async def test_an_operators_key_is_ended_by_operators_only(world: World) -> None
 
 
 async def test_an_operator_names_one_tenant(world: World) -> None:
-    """In the header, in the body or the query, or the same one in both; another one in each is nobody's wish."""
+    """The header and the body or query may both name the tenant, but they must agree."""
     await administered(world, "operator")
     await created(world, TENANTS, id=OTHER, name="Other")
     for named, given in ((OTHER, "acct_default"), ("acct_default", OTHER)):
@@ -352,7 +352,7 @@ async def test_a_signed_calls_body_is_there_for_the_call_as_well(world: World) -
 
 
 async def test_a_signed_call_that_changes_something_counts_once(world: World) -> None:
-    """Its path is not signed: whoever listens could ack another receipt by it, or post its body as an event."""
+    """The path is not signed, so an eavesdropper could otherwise ack another receipt or post the body as an event."""
     await administered(world, "admin")
     source = await created(world, SOURCES, name="signer", auth=["hmac"])
     await world.create(name="ledger")
@@ -418,7 +418,6 @@ async def test_an_id_that_nobody_has_is_not_found(world: World, kind: str, tail:
 
 
 async def test_whoever_changes_credentials_at_once_with_many_others_waits_for_a_turn(world: World) -> None:
-    """A script that sets up an installation from eight connections was refused now and then."""
     await administered(world, "admin")
     made = await asyncio.gather(
         *(world.send("POST", SOURCES, {"name": f"s{each}", "auth": ["hmac"]}) for each in range(40))
@@ -429,7 +428,7 @@ async def test_whoever_changes_credentials_at_once_with_many_others_waits_for_a_
 async def test_a_change_waits_for_its_turn_so_long_and_no_longer(world: World) -> None:
     await administered(world, "admin")
     world.api.state.deps = replace(world.api.state.deps, credential_turn_seconds=0.0)
-    async with world.api.state.deps.prover.register.changing:  # the turn of a change that came before
+    async with world.api.state.deps.prover.register.changing:  # Simulate an earlier change that holds the lock.
         second = await world.send("POST", SOURCES, {"name": "second", "auth": ["hmac"]})
     assert refused(second) == (503, "overloaded")
     assert (await world.send("POST", SOURCES, {"name": "second", "auth": ["hmac"]})).status == 201

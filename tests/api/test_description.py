@@ -1,4 +1,4 @@
-"""Claims about how the API describes itself: nothing that it does is left out, nothing is made up."""
+"""Tests that the OpenAPI document and the docs page match the API."""
 
 from __future__ import annotations
 
@@ -121,7 +121,7 @@ def test_the_ingest_names_every_code_with_which_it_refuses() -> None:
     sources = "".join(source.read_text() for source in Path(gateway.__file__).parent.rglob("*.py"))
     refused = {str(ErrorCode[name]) for name in re.findall(r"ErrorCode\.([A-Z_]+)", sources)}
     responses = str(operations()["post_event"]["responses"])
-    # of another method, and of a test event whose endpoint is gone
+    # These two codes belong to other HTTP methods and to test events whose endpoint was removed.
     assert {code for code in refused if f"`{code}`" not in responses} == {"method_not_allowed", "not_found"}
 
 

@@ -1,4 +1,4 @@
-"""Claims about how endpoints do: what is counted, what is told of gates, and which pages the list has."""
+"""Tests for endpoint health: counts, circuit breaker and rate limit state, and paging."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ async def listed(world: World, query: str = "") -> list[Any]:
 async def attempted(
     world: World, move: DeliveryMove, outcome: OutcomeClass, dead_reason: DeadReason | None = None, **facts: Any
 ) -> Any:
-    """An event with one attempt; answers its 202."""
+    """Post an event, record one attempt, and return the 202 body."""
     accepted = await world.post_event()
     await world.attempt(move, outcome, dead_reason=dead_reason, delay_seconds=600.0, **facts)
     return accepted
@@ -88,7 +88,7 @@ async def test_counting_ends_at_a_most(world: World) -> None:
 
 
 async def test_rates_of_many_attempts_are_of_the_last_ones_alone(world: World) -> None:
-    """However many dead letters there are beside it, what succeeded lately is the rate."""
+    """The success rate reflects recent attempts, however many dead letters there are."""
     endpoint = await world.create(name="ledger", rate_per_second=100_000, burst=100_000, max_in_flight=256)
     dead = {"dead_reason": DeadReason.PERMANENT_FAILURE, "status_code": 422}
     await attempt_many(world, MOST_IN_DETAIL + 1, DeliveryMove.BURY, OutcomeClass.PERMANENT, **dead)

@@ -1,4 +1,4 @@
-"""Claims about the calls on endpoints, against a real database."""
+"""Tests for the endpoint routes."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ CHANGES: list[tuple[str, Any]] = [
 
 
 async def destination(world: World, endpoint: Any) -> Destination:
-    """What a dispatcher would know of the endpoint."""
+    """Return the endpoint as the dispatcher reads it."""
     endpoint_id = ids.parse(ids.ENDPOINT, endpoint["id"])
     read = (await world.destinations.read([endpoint_id]))[endpoint_id]
     assert isinstance(read, Destination)
@@ -94,7 +94,7 @@ async def test_a_url_of_two_meanings_is_refused_with_its_reason_and_never_breaks
         changed = await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"url": url})
         for reply in (made, changed):
             told = reply.json()
-            # half of a character pair is no JSON text, and a text of no length or a giant one is no field's
+            # A lone surrogate fails JSON parsing, and an empty or huge URL fails field validation.
             refused = (told["status"], told["code"]) in ((400, "malformed"), (422, "invalid"))
             assert refused or (told["status"], told["code"], told["reason"]) == (422, "url_refused", reason), url
     assert (await world.get(f"{ENDPOINTS}/{endpoint['id']}")).json()["url"] == URL
@@ -301,7 +301,7 @@ async def test_a_profile_that_the_secret_does_not_suit_needs_a_rotation_first(wo
     assert (refused.status, refused.json()["errors"][0]["pointer"]) == (422, "/signature")
     await world.send("POST", f"{path}/rotate-secret")
     still = await world.send("PATCH", path, {"signature": "standard"})
-    assert still.status == 422, "the previous secret signs as well"
+    assert still.status == 422, "the previous secret is still used for signing"
     await world.send("POST", f"{path}/rotate-secret")
     assert (await world.send("PATCH", path, {"signature": "standard"})).json()["signature"] == "standard"
 

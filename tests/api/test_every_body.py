@@ -1,4 +1,4 @@
-"""Claims about every call that takes a body, whichever it is: what it may be, and how much of it there may be."""
+"""Tests for the encoding and size rules of every operation that takes a body."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ each_call = pytest.mark.parametrize("name", sorted(WITH_A_BODY))
 
 
 async def ask(world: World, name: str, body: bytes | list[bytes], content_type: str = "application/json") -> Reply:
-    """Make a call by its name in the description, about things that there are not."""
+    """Call an operation by its ID, with path parameters that match no resource."""
     operation = operations()[name]
     path = operation["path"]
     for place, value in PLACES.items():
@@ -51,7 +51,7 @@ async def ask(world: World, name: str, body: bytes | list[bytes], content_type: 
 async def test_a_body_is_utf_8_without_a_byte_order_mark(
     world: World, name: str, content_type: str, body: bytes, status: int, code: str
 ) -> None:
-    """Another charset is 415, whether it exists or not; bytes that are no UTF-8, and a mark, are 400."""
+    """Any other charset, known or not, returns 415. Invalid UTF-8 or a byte order mark returns 400."""
     reply = await ask(world, name, body, content_type)
     assert (reply.status, reply.code) == (status, code)
 
@@ -59,7 +59,7 @@ async def test_a_body_is_utf_8_without_a_byte_order_mark(
 @each_call
 @pytest.mark.parametrize("content_type", ["multipart/form-data; boundary=zz", "application/x-www-form-urlencoded"])
 async def test_a_form_is_refused_unread(world: World, name: str, content_type: str) -> None:
-    """Nothing of it is parsed, nor waited for: the answer ends the connection."""
+    """The server responds and closes the connection without waiting for the body."""
     for body in ([b"no boundary\r\n" * 500, b"never"], b"&" * 1_000_000):
         reply = await ask(world, name, body, content_type)
         assert (reply.status, reply.code, reply.headers["connection"]) == (415, "content_type", "close")
@@ -70,7 +70,7 @@ async def test_a_form_is_refused_unread(world: World, name: str, content_type: s
 async def test_a_body_of_exactly_the_limit_is_read_and_a_byte_more_is_not(
     world: World, name: str, declared: bool
 ) -> None:
-    """On every call, with a length and in chunks alike, and the limit stands in the answer."""
+    """The limit applies to bodies with a Content-Length and to chunked bodies, and the error reports it."""
     limit = LIMITS.get(name, MAX_BODY_BYTES)
     for size, is_read in ((limit, True), (limit + 1, False)):
         text = b"x" * size

@@ -1,4 +1,4 @@
-"""Claims about health, readiness and metrics, against a real database."""
+"""Tests for the health, readiness and metrics routes."""
 
 from __future__ import annotations
 
@@ -86,7 +86,7 @@ async def test_a_database_that_answers_and_takes_no_writes_is_not_ready(own_worl
 
 async def test_a_database_that_hangs_does_not_hang_readiness(world: World) -> None:
     class Hanging(Health):
-        """Answers every check at once, except for the dispatcher's."""
+        """A store in which every check returns immediately, except the dispatcher check."""
 
         async def writes(self):
             return
@@ -144,7 +144,7 @@ async def test_a_readiness_for_anything_else_is_refused_and_told(world: World) -
 
 
 async def test_a_lock_that_keeps_deliveries_waiting_delays_no_answer_about_intake(world: World) -> None:
-    """Somebody keeps the heartbeats, and the look at them keeps the connection that it asks by."""
+    """A lock on `heartbeats` blocks the dispatcher check, which then occupies its only connection."""
     checks = await Database.connect(world.dsn, name="relay-tests checks", size=1)
     async with asyncio.timeout(DEADLINE), world.database.transaction() as holder:
         asked = readiness.Readiness(
@@ -165,7 +165,7 @@ async def test_a_lock_that_keeps_deliveries_waiting_delays_no_answer_about_intak
 
 
 async def owed(world: World, due: str) -> str:
-    """A dispatcher that reports, and one pending delivery that is due then; answers its endpoint's id."""
+    """Record a dispatcher heartbeat, create a delivery that is due at `now() + due`, and return its endpoint's ID."""
     await world.health.beat(new_id(), DISPATCHER)
     endpoint = str((await world.create())["id"])
     await world.post_event()
@@ -208,18 +208,17 @@ async def test_what_has_been_sent_is_not_late(world: World) -> None:
 
 
 class Counting(Health):
-    """Counts the rounds."""
+    """A store that counts rounds of checks."""
 
     rounds = 0
 
     async def look_for_late(self, after: UUID = FIRST_LANE) -> LateLook:
-        """The same, counted."""
         self.rounds += 1
         return await super().look_for_late(after)
 
 
 class Clock:
-    """Stands still unless it is set."""
+    """A clock that moves only when it is set."""
 
     now = 100.0
 
@@ -270,7 +269,7 @@ async def test_an_answer_is_good_for_a_second(asked: readiness.Readiness, counti
 async def test_what_takes_long_is_asked_seldom_but_not_too_seldom(
     asked: readiness.Readiness, counting: Counting, clock: Clock, monkeypatch: pytest.MonkeyPatch,
     took: float, rest: float,
-) -> None:  # fmt: skip # what the test varies stands apart
+) -> None:  # fmt: skip # keeps the parameters apart from the fixtures
     async def slowly(_: Health) -> None:
         clock.now += took
 
@@ -317,7 +316,7 @@ async def test_numbers_are_written_out_beside_the_loop_and_not_on_it(world: Worl
 async def test_of_very_many_lanes_each_answer_looks_at_some_and_the_next_one_at_others(
     asked: readiness.Readiness, counting: Counting, clock: Clock
 ) -> None:
-    """One lane at a time of three, and the second is late: it is found, and stays so until its lane was seen again."""
+    """Each round scans one of three endpoint queues. The second counts as late until a full pass finds it on time."""
     lateness = {UUID(int=1): None, UUID(int=2): 75.0, UUID(int=3): None}
 
     async def look_at_one_lane(after):
@@ -333,7 +332,7 @@ async def test_of_very_many_lanes_each_answer_looks_at_some_and_the_next_one_at_
             seen.append((await asked.checks())["queue"] == "ok")
         return seen
 
-    # the third lane is the last, which the look behind it finds out
+    # A pass takes four rounds, because the fourth discovers that there are no more queues.
     assert await answers(4) == [True, False, False, False]
     lateness[UUID(int=2)] = None
     assert await answers(4) == [False, False, False, False]

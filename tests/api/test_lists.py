@@ -1,4 +1,4 @@
-"""Claims about lists: complete and without repeats whatever happens meanwhile, and exactly what was asked for."""
+"""Tests for list routes: filters are exact, and paging neither skips nor repeats items during concurrent writes."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def ids_of(items: list[Any], field: str = "receipt_id") -> list[str]:
 
 
 async def deliver_some(world: World) -> None:
-    """Take what is due, and record that it was delivered, or that it did not go."""
+    """Claim up to 30 due deliveries and mark the first 10 as delivered."""
     claim = await world.queue.claim_due(after=FIRST_LANE, batch=30, token=new_id(), lease_seconds=60.0)
     await world.sql(
         "update deliveries set status = 'delivered', acked_at = now(), lease_token = null, lease_until = null"
@@ -310,7 +310,7 @@ async def test_a_list_has_nothing_of_another_tenant(world: World) -> None:
     await world.post_batch(3)
     await world.sql("insert into tenants (id, name, partition) values ('acct_other', 'other', 1)")
     for table in ("journal", "receipts", "deliveries", "endpoints"):
-        await world.sql(f"update {table} set tenant = 'acct_other'")  # noqa: S608 - the tests' own names
+        await world.sql(f"update {table} set tenant = 'acct_other'")  # noqa: S608 - the table names are constants
     for path in (RECEIPTS, f"{RECEIPTS}?state=open", f"{RECEIPTS}?type=invoice.paid", ENDPOINTS):
         assert await world.pages(path) == []
     assert (await world.get(f"{RECEIPTS}?consumer=ledger")).code == "bad_filter"

@@ -1,4 +1,4 @@
-"""Claims about patterns of types: in a subscription, in every filter and in what is sent again they mean the same."""
+"""Tests that event type patterns mean the same in subscriptions, list filters and re-drives."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ NO_PATTERNS = ("order.creat?", "order.%", "order.*.paid", "")
 
 @pytest.mark.parametrize("pattern", MEANT)
 async def test_a_pattern_means_in_every_filter_what_it_means_in_a_subscription(world: World, pattern: str) -> None:
-    """Exact, case and all; `_`, `.` and `%` stand for themselves."""
+    """Matching is case-sensitive, and `_`, `.` and `%` are literal characters."""
     for event_type in TYPES:
-        await world.post_event(event_type)  # to nobody, so each is a dead letter
+        await world.post_event(event_type)  # There is no endpoint yet, so each event becomes a dead letter.
     for path in ("/v1/receipts", "/v1/dead-letters"):
         found = (await world.get(f"{path}?type={pattern}")).json()["data"]
         assert {each["type"] for each in found} == MEANT[pattern], path

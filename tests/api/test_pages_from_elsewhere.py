@@ -1,4 +1,4 @@
-"""Claims about requests that pages from elsewhere have a browser on this machine make, while Relay has no key."""
+"""Tests for CSRF and DNS rebinding protection while Relay has no API key."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about changes of an endpoint that are meant for what their caller has seen."""
+"""Tests for conditional endpoint changes with ETag and If-Match."""
 
 from __future__ import annotations
 

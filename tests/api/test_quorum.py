@@ -1,4 +1,4 @@
-"""Changes and readiness while the standbys of three real servers are there, frozen, and back."""
+"""Tests for writes and readiness on a three-server cluster whose standbys freeze and recover."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.support.installation import eventually
 
 @pytest.fixture
 async def world(cluster: Cluster, cluster_database: str) -> AsyncIterator[World]:
-    """A gateway that waits for the standbys for as long as they need."""
+    """Run a gateway with a quorum timeout that does not fire."""
     async with World.over(cluster.dsn(cluster_database), quorum=2) as made:
         yield made
         cluster.thaw()
@@ -23,7 +23,7 @@ async def world(cluster: Cluster, cluster_database: str) -> AsyncIterator[World]
 
 @pytest.fixture
 async def hasty(world: World, cluster: Cluster) -> AsyncIterator[World]:
-    """A second gateway with a short quorum timeout, for requests that the standbys cannot confirm."""
+    """Run a second gateway with a short quorum timeout, for requests that the standbys cannot confirm."""
     async with World.over(world.dsn, quorum=2, quorum_seconds=0.25) as made:
         yield made
         cluster.thaw()
@@ -103,9 +103,9 @@ async def test_readiness_names_what_the_server_no_longer_promises(world: World, 
 async def test_a_change_on_a_server_that_stood_still_while_another_was_promoted_is_not_answered_with_yes(
     world: World, hasty: World, cluster: Cluster
 ) -> None:
-    """It goes on as a primary, and the new one's standbys prove what they have of the new one alone."""
+    """The old server still acts as a primary, but the new primary's standbys must not confirm its writes."""
     created = await world.create(name="ledger")
-    await hasty.get(f"{ENDPOINTS}/{created['id']}")  # leaves an idle connection to the old primary
+    await hasty.get(f"{ENDPOINTS}/{created['id']}")  # This leaves an idle connection to the old primary.
     lost = cluster.primary
     await cluster.part(*cluster.standbys)
     cluster.freeze(lost)

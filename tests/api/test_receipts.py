@@ -1,4 +1,4 @@
-"""Claims about receipts, payloads and deliveries as clients see them, against a real database."""
+"""Tests for reading receipts, payloads and deliveries."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ INSTANT = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z")
 
 
 async def receipt(world: World, accepted: Any) -> Any:
-    """The receipt that a 202 speaks of."""
+    """Fetch the receipt of an accepted event."""
     reply = await world.get(f"/v1/receipts/{accepted['receipt_id']}")
     assert reply.status == 200, reply
     return reply.json()
 
 
 async def delivery(world: World, accepted: Any) -> Any:
-    """The one delivery that a 202 speaks of, with its attempts."""
+    """Fetch the first delivery of an accepted event, with its attempts."""
     reply = await world.get(f"/v1/deliveries/{accepted['deliveries'][0]['id']}")
     assert reply.status == 200, reply
     return reply.json()
@@ -322,7 +322,7 @@ async def test_what_another_tenant_has_is_not_found(world: World) -> None:
     accepted = await world.post_event()
     await world.sql("insert into tenants (id, name, partition) values ('acct_other', 'other', 1)")
     for table in ("journal", "receipts", "deliveries"):
-        await world.sql(f"update {table} set tenant = 'acct_other'")  # noqa: S608 - the tests' own names
+        await world.sql(f"update {table} set tenant = 'acct_other'")  # noqa: S608 - the table names are constants
     paths = [
         f"/v1/receipts/{accepted['receipt_id']}",
         f"/v1/receipts/{accepted['receipt_id']}/payload",

@@ -1,4 +1,4 @@
-"""Claims about sending again and giving up: what is asked for, once, and told at once."""
+"""Tests for listing, re-driving and discarding dead letters."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ NOBODY = "rcp_" + "0" * 32
 
 
 async def bury(world: World) -> Any:
-    """Post an event and have its one delivery die."""
+    """Post an event and dead-letter its only delivery."""
     accepted = await world.post_event()
     await world.attempt(
         DeliveryMove.BURY, OutcomeClass.PERMANENT, status_code=404, dead_reason=DeadReason.PERMANENT_FAILURE
@@ -109,7 +109,7 @@ async def test_an_event_without_a_route_is_routed_anew(world: World) -> None:
 
 
 async def test_an_event_without_a_route_is_routed_to_the_consumer_that_is_named(world: World) -> None:
-    """To that one alone; and one that does not want it is no 202 that did nothing."""
+    """Only the named endpoint gets it. Naming one that does not subscribe to the type is an error, not an empty 202."""
     accepted = await world.post_event()
     await world.create(name="ledger")
     await world.create(name="mailer")
@@ -171,7 +171,7 @@ HELD = {
 async def test_what_is_sent_again_into_a_closed_lane_says_what_it_waits_for(
     world: World, held: str, waiting_for: str
 ) -> None:
-    """A 202 is no word that something leaves at once; what keeps it is named, and then it leaves."""
+    """A 202 does not promise an immediate send. The delivery reports the block and is sent once it is lifted."""
     await world.create()
     accepted = await bury(world)
     await world.sql(HELD[held])
@@ -281,7 +281,7 @@ async def test_dead_letters_are_sent_again_so_many_at_a_time(world: World) -> No
 
 
 def told_of(reply: Reply) -> dict[str, Any]:
-    """What a bulk call answers, but for its moment."""
+    """Return a bulk response without its `as_of` timestamp."""
     return {name: value for name, value in reply.json().items() if name != "as_of"}
 
 
@@ -353,7 +353,7 @@ async def test_groups_are_all_listed_once_page_by_page(world: World, limit: int)
     assert groups.pop(0)["reason"] == "no_route"
     assert sorted((each["consumer"], each["reason"]) for each in groups) == [
         ("a", "exhausted"), ("a", "refused"), ("b", "exhausted"), ("b", "refused"),
-    ]  # fmt: skip # pairs side by side
+    ]  # fmt: skip # keeps the pairs on one line
     assert (await world.get(f"{DEAD_LETTERS}/groups?cursor=nonsense")).code == "bad_cursor"
 
 
@@ -554,7 +554,7 @@ async def test_a_filter_that_is_no_json_is_refused(world: World, body: bytes) ->
 
 @pytest.mark.parametrize("what", ["redrive", "discard"])
 @pytest.mark.parametrize("headers", [[], [JSON], [("Content-Type", "text/plain")]], ids=["bare", "JSON", "text"])
-@pytest.mark.parametrize("declared", [True, False], ids=["of length 0", "chunked"])
+@pytest.mark.parametrize("declared", [True, False], ids=["zero length", "chunked"])
 async def test_a_body_that_got_lost_is_not_taken_for_all(
     world: World, what: str, headers: list[tuple[str, str]], declared: bool
 ) -> None:
@@ -612,7 +612,7 @@ async def test_another_tenants_dead_letters_are_neither_seen_nor_moved(world: Wo
     accepted = await bury(world)
     await world.sql("insert into tenants (id, name, partition) values ('acct_other', 'other', 1)")
     for table in ("journal", "receipts", "deliveries", "endpoints"):
-        await world.sql(f"update {table} set tenant = 'acct_other'")  # noqa: S608 - the tests' own names
+        await world.sql(f"update {table} set tenant = 'acct_other'")  # noqa: S608 - the table names are constants
     own = await world.post_event("own.event")
     assert [letter["receipt_id"] for letter in await world.pages(DEAD_LETTERS)] == [own["receipt_id"]]
     for path in (

@@ -1,4 +1,4 @@
-"""The catalogue over HTTP: schemas are put once, shown as they were put, listed, and refused with a reason."""
+"""Tests for the schema catalog routes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about looks at the signals: who asks meanwhile shares one, and dear ones are rare."""
+"""Tests for the signals cache: concurrent callers share a read, and expensive reads are cached longer."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.support.world import real_ambient
 
 
 class Counted(Signals):
-    """Signals that count how often they are read; each reading takes so long by the test's clock."""
+    """A signals store that records its reads and advances a fake clock on each."""
 
     def __init__(self, database: Database) -> None:
         super().__init__(database)

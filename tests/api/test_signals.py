@@ -1,4 +1,4 @@
-"""Claims about the call that tells the three signals."""
+"""Tests for `GET /v1/signals`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about changing what a source is proved by: its next request is judged by that, and no secret is left over."""
+"""Tests for changing a source's authentication methods: changes apply at once and leave no unused secret."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ COMBINED = [some for n in range(1, 4) for some in combinations([str(proof) for p
 
 
 async def administered(world: World) -> None:
-    """From now on the tests' requests show an operator's key."""
+    """Authenticate all later requests with an operator key."""
     world.shown[:] = [bearer((await world.credentials.key("operator")).secret)]
 
 
@@ -48,7 +48,7 @@ numbers = iter(range(1_000_000))
 
 
 async def post(world: World, *, by: str | None = None, signed_by: str | None = None) -> int:
-    """The status of an event that shows this much."""
+    """Post an event with a bearer token, a signature or both, and return the status."""
     body = b'{"type":"a","n":%d}' % next(numbers)
     headers = [JSON]
     if by is not None:
@@ -111,8 +111,8 @@ async def test_a_secret_of_before_a_rotation_goes_on_for_its_time_unless_a_new_o
 @pytest.mark.parametrize(
     ("before", "fields"),
     [
-        (["mtls"], {"certificate_subject": None}),  # then nothing would be left to prove
-        (["mtls", "hmac"], {"certificate_subject": None}),  # fewer proofs only for who says so
+        (["mtls"], {"certificate_subject": None}),  # This would leave no way to authenticate.
+        (["mtls", "hmac"], {"certificate_subject": None}),  # Dropping a method must be explicit.
         (["hmac"], {"certificate_subject": "x.example.com"}),
         (["hmac"], {"auth": ["hmac", "mtls"]}),
         (["mtls"], {"auth": ["hmac"], "certificate_subject": "x.example.com"}),
@@ -148,7 +148,7 @@ async def test_a_bad_field_is_named(world: World, fields: dict[str, object], poi
 
 
 async def test_a_certificate_that_another_tenants_source_has_can_be_no_others(world: World) -> None:
-    """Two tenants mapped to one common name: refused when it is made, and when it is changed."""
+    """A subject that another tenant uses is rejected both on creation and on change."""
     await administered(world)
     await world.credentials.tenant(OTHER)
     await made(world, "theirs", auth=["mtls"], certificate_subject="Theirs", tenant=OTHER)
@@ -163,7 +163,7 @@ async def test_a_certificate_that_another_tenants_source_has_can_be_no_others(wo
 async def test_where_there_are_several_tenants_only_an_operator_gives_a_certificates_name_to_a_source(
     world: World,
 ) -> None:
-    """Else a tenant's admin could claim the name of another's sender, or another name of its certificate."""
+    """Otherwise a tenant's admin could claim any name in the certificate of another tenant's sender."""
     await administered(world)
     operator = list(world.shown)
     theirs = await made(world, "theirs", auth=["hmac"])
@@ -177,7 +177,7 @@ async def test_where_there_are_several_tenants_only_an_operator_gives_a_certific
         await change(world, named, certificate_subject="x.example.com"),
     ]
     assert {(reply.status, reply.code) for reply in claims} == {(403, "scope_missing")}
-    # what takes nothing from anybody stays the admin's
+    # An admin can still make changes that claim no new subject.
     await changed(world, named, auth=["mtls", "hmac"])
     await changed(world, alone, auth=["hmac"])
     world.shown[:] = operator
@@ -192,7 +192,7 @@ async def test_a_name_that_was_taken_off_one_source_is_free_for_another(world: W
 
 
 async def test_a_source_with_keys_goes_on_asking_for_its_bearer(world: World) -> None:
-    """Else they would be there and prove nothing, or less than they seem to."""
+    """Otherwise its keys would still exist but no longer authenticate it."""
     await administered(world)
     source = await made(world, auth=["bearer", "hmac"])
     reply = await world.send("POST", KEYS, {"name": "k", "scopes": ["ingest"], "source": "billing"})

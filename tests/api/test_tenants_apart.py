@@ -1,4 +1,4 @@
-"""Claims about tenants: on every route, what belongs to one is for another as if it were not there."""
+"""Tests for tenant isolation: on every route, another tenant's resources behave as if they did not exist."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ BY_ID: dict[str, tuple[str, object]] = {
     "remove_source": ("source", None),
     "revoke_key": ("key", None),
 }
-"""Routes to one thing: which, and the body of a call."""
+"""Operations on one resource, each with the kind of resource and the request body."""
 
 LISTS = {
     "list_audit",
@@ -54,10 +54,10 @@ LISTS = {
     "list_sources",
     "list_keys",
 }
-"""Routes to many things: of another tenant's there are none."""
+"""List operations, which must not return another tenant's items."""
 
 COUNTS = {"group_dead_letters"}
-"""Like lists, but what they answer tells its moment, and so is never twice the same."""
+"""List operations whose responses carry a timestamp and therefore never repeat exactly."""
 
 IN_BULK = {"redrive_dead_letters", "discard_dead_letters"}
 
@@ -69,7 +69,7 @@ MAKING: dict[str, Any] = {
     "create_source": {"name": "new-source", "auth": ["hmac"]},
     "create_key": {"name": "new-key", "scopes": ["read"]},
 }
-"""Routes that make something, under names that the other tenant has as well."""
+"""Create operations, with names that the other tenant also uses."""
 
 OPERATORS: dict[str, object] = {
     "create_tenant": {"name": "x"},
@@ -82,7 +82,7 @@ OF_THE_PROCESS = {"healthz", "readyz", "metrics"}
 
 @dataclass(frozen=True)
 class Two:
-    """Two tenants: the headers by which each is known, and what the first one has."""
+    """The authentication headers of two tenants, and the IDs of the first tenant's resources."""
 
     world: World
     ours: list[tuple[str, str]]
@@ -90,7 +90,7 @@ class Two:
     there: dict[str, str]
 
     async def ask(self, name: str, body: object = None, *, tenant: list[tuple[str, str]], **places: str) -> Reply:
-        """Make a call by its name in the description."""
+        """Call an operation by its ID."""
         operation = operations()[name]
         path = operation["path"]
         for place, value in places.items():
@@ -101,7 +101,7 @@ class Two:
         return await self.world.send(operation["method"], path, body)
 
     async def state(self) -> list[bytes]:
-        """Everything that the first tenant sees of its own."""
+        """Return everything that the first tenant can read."""
         shown = [await self.ask(name, tenant=self.ours) for name in sorted(LISTS)]
         shown += [
             await self.ask(name, tenant=self.ours, **places(name, self.there))
@@ -112,7 +112,7 @@ class Two:
 
 
 def places(name: str, there: dict[str, str]) -> dict[str, str]:
-    """What stands in the path of a call to one thing."""
+    """Return the path parameters of an operation on one resource."""
     kind, _ = BY_ID[name]
     return {"type": there["type"], "version": "v1"} if kind == "schema" else {"id": there[kind]}
 
@@ -128,7 +128,7 @@ NOWHERE = {
 
 
 async def two(world: World) -> Two:
-    """A tenant that has one of everything, and another one."""
+    """Create a tenant with one resource of each kind, and a second tenant."""
     ours = [bearer((await world.credentials.key("admin")).secret)]
     await world.credentials.tenant(THEIRS)
     theirs = [bearer((await world.credentials.key("admin", tenant=THEIRS)).secret)]
@@ -165,7 +165,6 @@ def test_every_route_has_a_case_here() -> None:
 
 
 async def test_what_is_another_tenants_is_as_if_it_were_not_there(world: World) -> None:
-    """By its id, on every route that takes one; the answer is that to an id that nobody has."""
     tenants = await two(world)
     before = await tenants.state()
     for name, (_, body) in BY_ID.items():
@@ -189,7 +188,7 @@ async def test_a_list_has_nothing_of_another_tenants(world: World, name: str) ->
 @pytest.mark.parametrize("name", sorted(IN_BULK))
 @pytest.mark.parametrize("dry_run", [True, False])
 async def test_what_is_done_in_bulk_reaches_nothing_of_another_tenants(world: World, name: str, dry_run: bool) -> None:
-    """With an empty filter, by type, by reason; and another tenant's consumer is one that nobody knows."""
+    """Whatever the filter, nothing matches. Another tenant's endpoint name is treated as unknown."""
     tenants = await two(world)
     before = await tenants.state()
     for wanted in ({}, {"type": "invoice.*"}, {"reason": "permanent_failure"}):
@@ -246,7 +245,7 @@ async def test_a_tenant_sees_no_other_tenant(world: World) -> None:
 
 
 async def test_a_tenants_signals_are_of_its_own_events(world: World) -> None:
-    """But for the commits: the journal is everybody's."""
+    """Commit latency is the exception, because all tenants share the journal."""
     tenants = await two(world)
     told = (await tenants.ask("read_signals", tenant=tenants.theirs)).json()
     assert (await tenants.ask("read_signals", tenant=tenants.ours)).json()["dead_letter_inflow"]["data"] != []

@@ -1,4 +1,4 @@
-"""Claims about test events: real ones, for one endpoint alone."""
+"""Tests for `POST /v1/endpoints/{id}/test`, which sends a real event to a single endpoint."""
 
 from __future__ import annotations
 

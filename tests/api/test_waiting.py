@@ -1,4 +1,4 @@
-"""Claims about waiting for a receipt to close."""
+"""Tests for `GET /v1/receipts/{id}/wait`."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ from tests.support.world import real_ambient
 
 @asynccontextmanager
 async def client_of(world: World) -> AsyncIterator[httpx.AsyncClient]:
-    """Somebody who asks over a socket, as only a socket shows that a client is there."""
+    """Yield a client on a real socket, which the server needs to detect a disconnect."""
     async with (
         served(world.app) as (host, port),
-        asyncio.timeout(LONGEST_WAIT_SECONDS - 5),  # fires before a wait would end by itself
+        asyncio.timeout(LONGEST_WAIT_SECONDS - 5),  # This fires before a wait would time out.
         httpx.AsyncClient(base_url=f"http://{host}:{port}", timeout=2 * DEADLINE) as client,
     ):
         yield client
@@ -41,12 +41,12 @@ def wait_for(
 
 
 async def until_waiting(world: World, count: int) -> None:
-    """Return once so many receipts were asked for at once."""
+    """Wait until a single poll covers `count` receipts."""
     await world.receipts.until(lambda: world.receipts.last == count)
 
 
 async def until_nobody_waits() -> None:
-    """Return once the loop that looks for all who wait has ended."""
+    """Wait until the shared polling task has ended."""
     looking = [task for task in asyncio.all_tasks() if task.get_name() == "waiting for receipts"]
     async with asyncio.timeout(DEADLINE):
         await asyncio.gather(*looking)

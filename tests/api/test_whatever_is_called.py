@@ -1,4 +1,4 @@
-"""Claims about every call with whatever schemathesis makes of its description: answered as described, never a 5xx."""
+"""Fuzz every operation with schemathesis: responses must match the OpenAPI document and never be a 5xx."""
 
 from __future__ import annotations
 
@@ -41,10 +41,10 @@ CHECKS = [
     response_schema_conformance,
     unsupported_method,
 ]
-"""What each answer is held against."""
+"""The checks applied to each response."""
 
 CHECKS_OF_READINESS = [check for check in CHECKS if check is not not_a_server_error]
-"""Nobody delivers here: after a minute the queue is late, and says so."""
+"""No dispatcher runs here, so after a minute the queue is late and `/readyz` correctly returns 503."""
 
 schema = schemathesis.openapi.from_dict(DOCUMENT)
 
@@ -56,7 +56,7 @@ few = schemathesis.openapi.from_dict(
 
 @dataclass
 class Known:
-    """Where the API listens, and ids of what is there."""
+    """The API's address, its credentials, and the IDs of existing resources."""
 
     base_url: str
     headers: dict[str, str]
@@ -65,7 +65,7 @@ class Known:
 
 @pytest.fixture(scope="module")
 def known(shared_dsn: str) -> Iterator[Known]:
-    """The API on a real socket, in a thread of its own: schemathesis waits for answers where it runs."""
+    """Serve the API on a real socket in its own thread, because schemathesis makes blocking calls."""
     known: Future[Known] = Future()
     stop: Future[None] = Future()
     thread = threading.Thread(target=lambda: asyncio.run(_serve(shared_dsn, known, stop)))
@@ -80,7 +80,7 @@ def known(shared_dsn: str) -> Iterator[Known]:
 async def _serve(dsn: str, known: Future[Known], stop: Future[None]) -> None:
     try:
         async with World.over(dsn) as world, served(world.app) as (host, port):
-            # the first key ends anonymous access
+            # The first key ends anonymous access.
             world.shown.append(bearer((await world.credentials.key("operator")).secret))
             known.set_result(Known(f"http://{host}:{port}", dict(world.shown), await _furnish(world)))
             stopped = asyncio.wrap_future(stop)
@@ -94,7 +94,7 @@ async def _serve(dsn: str, known: Future[Known], stop: Future[None]) -> None:
 
 
 async def _furnish(world: World) -> dict[str, Sequence[str]]:
-    """Endpoints, and an event in every state that one can be in."""
+    """Create endpoints, credentials, tenants and an event in each state, and return their IDs by path."""
     unrouted = await world.post_event("nobody.wants")
     endpoints = [await world.create(name=f"consumer-{number}") for number in range(20)]
     for endpoint in endpoints[1:]:
@@ -150,7 +150,7 @@ def _check(case: Case[Any], known: Known) -> None:
 
 
 def _credential(case: Case[Any], known: Known) -> dict[str, str]:
-    """Most callers bring a good one."""
+    """Return a valid credential for about nine requests in ten."""
     chance = zlib.crc32(repr((case.query, case.body, case.path_parameters)).encode())
     return known.headers if chance % 10 else {"Authorization": "Bearer nobody's"}
 
@@ -159,10 +159,10 @@ _TO_REMOVE = 5
 
 
 def _make_real(case: Case[Any], known: Known) -> None:
-    """Two of three ids that are made up are put right, else every call of that path would find nothing."""
+    """Replace two in three generated IDs with real ones. Otherwise every request would return 404."""
     there = next((ids for prefix, ids in known.ids.items() if case.path.startswith(prefix)), None)
     if there and case.path_parameters:
-        # what is removed is nothing for the other calls
+        # Reserve the last IDs for DELETE, so that other requests keep finding their resources.
         there = there[-_TO_REMOVE:] if case.method == "DELETE" else there[:-_TO_REMOVE] or there
         chance = zlib.crc32(repr(case.path_parameters).encode())
         if chance % 3:
@@ -170,7 +170,7 @@ def _make_real(case: Case[Any], known: Known) -> None:
 
 
 def _make_short(case: Case[Any]) -> None:
-    """Nobody waits for what does not come; what is no time to wait stays what it is."""
+    """Shorten a valid wait timeout, and leave an invalid one unchanged."""
     if not case.path.endswith("/wait"):
         return
     query = dict(case.query or {})

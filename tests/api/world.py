@@ -1,6 +1,6 @@
-"""The API and the ingest route over a real database, and what the tests say to them.
+"""A test harness that runs the API and the ingest routes on a real database.
 
-Owns the wiring that the composition root does in the product, with the real clocks.
+It wires the parts together as `relay.app` does, with real clocks.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ from relay.store.queue.deliveries import FIRST_LANE, Queue
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replication.barrier import NAME as BARRIER
 from relay.store.replication.barrier import Barrier
-from relay.transports.chat import Platforms
+from relay.transports.base import Platforms
 from relay.web.auth.authenticator import Prover
 from relay.web.auth.replay_guard import Once
 from relay.web.middleware import by_path
@@ -73,7 +73,7 @@ Headers = Iterable[tuple[str, str]]
 
 
 def new_id() -> UUID:
-    """An id of now."""
+    """Return a UUIDv7 for the current time."""
     return ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
 
 
@@ -110,7 +110,7 @@ def attempt_record(
 
 
 class Watched(Receipts):
-    """Receipts that tell how they are asked which of them are closed: how often, for how many, how many at once."""
+    """A receipt store that records the number, size and concurrency of `closed_among` polls."""
 
     def __init__(self, database: Database) -> None:
         super().__init__(database)
@@ -129,7 +129,7 @@ class Watched(Receipts):
             self._at_once -= 1
 
     async def until(self, holds: Callable[[], bool]) -> None:
-        """Return once `holds()`, looked at after each question. Raises `TimeoutError`."""
+        """Wait until `condition()` is true, checking after each poll. Raise `TimeoutError` at the deadline."""
         async with asyncio.timeout(DEADLINE):
             while not holds():
                 self._changed.clear()
@@ -137,7 +137,7 @@ class Watched(Receipts):
 
 
 class Counted(WakeupSender):
-    """Wake-ups that are counted once they are sent."""
+    """A wake-up sender that counts the wake-ups it has sent."""
 
     def __init__(self, database: Database) -> None:
         super().__init__(database)
@@ -150,7 +150,7 @@ class Counted(WakeupSender):
         self._changed.set()
 
     async def until_sent(self, count: int) -> None:
-        """Return once so many were sent. Raises `TimeoutError`."""
+        """Wait until `count` wake-ups were sent. Raise `TimeoutError` at the deadline."""
         async with asyncio.timeout(DEADLINE):
             while self.sent < count:
                 self._changed.clear()
@@ -158,7 +158,7 @@ class Counted(WakeupSender):
 
 
 class Switch:
-    """Whether the process drains."""
+    """A settable flag that says whether the process is draining."""
 
     def __init__(self) -> None:
         self.is_on = False
@@ -169,7 +169,7 @@ class Switch:
 
 @dataclass(frozen=True, slots=True)
 class Resources:
-    """The parts of a world that are expensive to create: its connection pools and the schema validator's processes."""
+    """The parts of a harness that are expensive to create: its connection pools and the schema validator's processes."""
 
     dsn: str
     database: Database
@@ -195,7 +195,7 @@ class Resources:
 
 @dataclass(frozen=True, slots=True)
 class World:
-    """One gateway process as its clients see it, and a look at what it wrote."""
+    """One gateway process, with helpers to call it and to inspect its database."""
 
     dsn: str
     app: ASGIApp
@@ -213,12 +213,12 @@ class World:
     credentials: Administration
     prover: Prover
     shown: list[tuple[str, str]] = field(default_factory=list)
-    """The headers that every request of the tests shows from now on."""
+    """Headers added to every request that the helper methods send."""
 
     @classmethod
     @asynccontextmanager
     async def over(cls, dsn: str, **options: Any) -> AsyncIterator[World]:
-        """Start a world with its own connections to that database. The options are those of `using`."""
+        """Start a harness with its own connections to the database. The options are those of `using`."""
         async with Resources.open(dsn) as resources, cls.using(resources, **options) as world:
             yield world
 
@@ -232,7 +232,7 @@ class World:
         quorum_seconds: float = DEADLINE,
         max_body_bytes: int = MAX_BODY_BYTES,
     ) -> AsyncIterator[World]:
-        """Start a world on existing resources, and leave them open afterwards."""
+        """Start a harness on existing resources, and leave them open afterward."""
         dsn, database, judge = resources.dsn, resources.database, resources.judge
         vault, ambient, draining, ear = Vault([_VAULT_KEY]), real_ambient(), Switch(), Ear()
         endpoints = Endpoints(database, vault)
@@ -316,17 +316,16 @@ class World:
             await gateway.drain(DEADLINE)
 
     async def get(self, path: str, *headers: tuple[str, str]) -> Reply:
-        """Ask for something."""
         return await call(self.app, "GET", path, headers=[*self.shown, *headers])
 
     async def send(self, method: str, path: str, value: object = None) -> Reply:
-        """Send JSON, or nothing."""
+        """Send a request with `value` as its JSON body, or with no body if `value` is None."""
         if value is None:
             return await call(self.app, method, path, headers=self.shown)
         return await call(self.app, method, path, headers=[*self.shown, JSON], body=json.dumps(value).encode())
 
     async def race_for_endpoints(self, *changes: Awaitable[_T]) -> list[_T]:
-        """Let each come as far as the lock of its endpoint before any gets it. Raises `TimeoutError`."""
+        """Hold the endpoint row locks until all changes are blocked on them. Raise `TimeoutError` at the deadline."""
         waiting = (
             "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
         )
@@ -338,13 +337,13 @@ class World:
         return await racing
 
     async def create(self, **fields: object) -> Any:
-        """Create an endpoint; answers it."""
+        """Create an endpoint and return the response body."""
         reply = await self.send("POST", ENDPOINTS, {"url": URL, **fields})
         assert reply.status == 201, reply
         return reply.json()
 
     async def post_event(self, event_type: str = "invoice.paid", **headers: str) -> Any:
-        """Post an event; answers its 202."""
+        """Post an event and return the 202 body."""
         lines = [JSON, *self.shown, *((name.replace("_", "-"), value) for name, value in headers.items())]
         body = json.dumps({"type": event_type}).encode()
         reply = await call(self.app, "POST", "/v1/events", headers=lines, body=body)
@@ -352,7 +351,7 @@ class World:
         return reply.json()
 
     async def post_batch(self, count: int, event_type: str = "invoice.paid") -> list[Any]:
-        """Post so many events at once, all of one millisecond; answers their 202s."""
+        """Post `count` events in one batch, so that they share a millisecond, and return their results."""
         reply = await self.send("POST", "/v1/events/batch", [{"type": event_type, "payload": n} for n in range(count)])
         assert reply.status == 202, reply
         accepted: list[Any] = reply.json()["data"]
@@ -361,7 +360,7 @@ class World:
     async def pages(
         self, path: str, limit: int = 100, between: Callable[[], Awaitable[object]] | None = None
     ) -> list[Any]:
-        """Read a list to its end, page by page, doing something between two pages; answers all items."""
+        """Return all items of a paged list, calling `between` between pages."""
         items: list[Any] = []
         cursors: set[str] = set()
         following = ""
@@ -375,14 +374,14 @@ class World:
             cursor = page["next_cursor"]
             if cursor is None:
                 return items
-            assert cursor not in cursors, "the list goes round in circles"
+            assert cursor not in cursors, "the list repeated a cursor"
             cursors.add(cursor)
             following = f"&cursor={cursor}"
             if between is not None:
                 await between()
 
     async def claim(self) -> ClaimedDelivery:
-        """Claim the one delivery that is due."""
+        """Claim the only due delivery."""
         claim = await self.queue.claim_due(after=FIRST_LANE, batch=10, token=new_id(), lease_seconds=60.0)
         (claimed,) = claim.deliveries
         return claimed
@@ -393,7 +392,7 @@ class World:
         outcome_class: OutcomeClass,
         **facts: Any,
     ) -> ClaimedDelivery:
-        """Claim the one delivery that is due, and record what came of it."""
+        """Claim the only due delivery and record an attempt."""
         claimed = await self.claim()
         record = attempt_record(claimed, move, outcome_class, **facts)
         recorded = await self.queue.record([record])
@@ -401,13 +400,11 @@ class World:
         return claimed
 
     async def sql(self, query: str, *arguments: object) -> list[asyncpg.Record]:
-        """Look into the database."""
         async with self.database.connection() as connection:
             rows: list[asyncpg.Record] = await connection.fetch(query, *arguments)
         return rows
 
     async def count(self, table: str) -> int:
-        """How many rows a table has."""
-        (row,) = await self.sql(f"select count(*) from {table}")  # noqa: S608 - the tests' own names
+        (row,) = await self.sql(f"select count(*) from {table}")  # noqa: S608 - the table names are constants
         count: int = row[0]
         return count
