@@ -1,4 +1,4 @@
-"""Fixtures of the gateway's tests."""
+"""Fixtures for the gateway tests."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from tests.gateway.world import World
 
 @pytest.fixture
 async def world(database_dsn: str) -> AsyncIterator[World]:
-    """A gateway over a fresh database."""
+    """Run a gateway on a fresh database."""
     async with World.over(database_dsn) as made:
         yield made
 
 
 @pytest.fixture
 async def shared_world(shared_dsn: str) -> AsyncIterator[World]:
-    """A gateway on the module's database, for tests that store nothing."""
+    """Run a gateway on the module's database, for tests that store nothing."""
     async with World.over(shared_dsn) as made:
         yield made

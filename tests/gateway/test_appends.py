@@ -1,4 +1,4 @@
-"""Claims about the group commit, against a real database."""
+"""Tests for group commit, on a real database."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from tests.support.world import real_ambient
 async def posted_while_held(
     world: World, count: int, **members: str
 ) -> tuple[asyncio.Task[Reply], list[asyncio.Task[Reply]]]:
-    """One post whose append waits for a lock, and then so many more."""
+    """Start one post whose append blocks on a lock, then queue `count` more behind it."""
     first = asyncio.create_task(world.post())
     await world.until_an_append_waits()
     more = [asyncio.create_task(world.post(event(**members))) for n in range(count)]
@@ -202,7 +202,7 @@ async def test_an_event_that_goes_nowhere_wakes_nobody(world: World) -> None:
         WakeupListener(world.dsn, name="relay-tests").listen(lambda: heard.put_nowait("woken"))
     )
     try:
-        assert await asyncio.wait_for(heard.get(), 10) == "woken", "every listener is woken once at its start"
+        assert await asyncio.wait_for(heard.get(), 10) == "woken", "a listener is woken once when it starts"
         await world.post()
         await world.subscribe("order.*")
         await world.post()
@@ -214,7 +214,7 @@ async def test_an_event_that_goes_nowhere_wakes_nobody(world: World) -> None:
 
 
 async def test_sixty_four_posts_pass_a_session_that_listens_and_sleeps_in_a_transaction(world: World) -> None:
-    """Such a session keeps the server's queue of notifications from being emptied; no append notifies."""
+    """Such a session keeps PostgreSQL from emptying its NOTIFY queue, so appends must not notify."""
     await world.subscribe()
     sleeper = await asyncpg.connect(world.dsn)
     try:
@@ -237,7 +237,7 @@ FULL = DataRefused("the database refused a write: too many notifications in the 
 async def test_a_wake_up_that_fails_harms_no_event_and_the_next_one_is_sent(
     world: World, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture, fault: Exception
 ) -> None:
-    """Refused is what a server says whose queue of notifications is full."""
+    """PostgreSQL rejects the statement when its NOTIFY queue is full."""
     sent: list[int] = []
 
     async def send(_sender: WakeupSender) -> None:

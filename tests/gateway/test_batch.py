@@ -1,4 +1,4 @@
-"""Claims about `POST /v1/events/batch`, against a real database."""
+"""Tests for `POST /v1/events/batch`, on a real database."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def results(reply: Reply) -> list[Any]:
 
 
 def codes(reply: Reply) -> list[str]:
-    """`stored` for each event that has a receipt, else its problem's code."""
+    """Return `stored` for each event that has a receipt, and the error code for each other event."""
     return ["stored" if "receipt_id" in result else result["error"]["code"] for result in results(reply)]
 
 
@@ -153,12 +153,12 @@ async def test_a_batch_that_is_sent_again_is_answered_byte_for_byte(world: World
 
 
 async def test_an_event_of_a_batch_and_a_request_of_its_own_share_a_name(world: World) -> None:
-    """The same type and bytes are the same request, anything else is another one."""
+    """The same type and bytes count as the same request. Anything else is a conflict."""
     body = event()
     single = await world.post(body, KEY)
     same, other = element(event_id="order-17", payload=body), element(event_id="order-17", payload=body + b" ")
     assert results(await world.post_batch([same])) == [single.json()]
-    # white space around a payload is no part of its slice
+    # Whitespace around a payload is not part of it.
     assert results(await world.post_batch([other])) == [single.json()]
     assert codes(await world.post_batch([element(event_id="order-17", payload=event(n=1))])) == [
         "idempotency_key_reused"
@@ -167,7 +167,7 @@ async def test_an_event_of_a_batch_and_a_request_of_its_own_share_a_name(world: 
 
 
 async def test_batches_of_the_same_names_at_once_in_two_processes_are_one_event_each(world: World) -> None:
-    """Whoever wins, every answer for a name is the same."""
+    """Every result for a key is identical, whichever request wins."""
     elements = [element(event_id=f"order-{n}") for n in range(40)]
     async with World.over(world.dsn) as other:
         posts = [each.post_batch(elements if n % 2 else elements[::-1]) for n in range(5) for each in (world, other)]

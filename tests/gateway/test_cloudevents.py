@@ -1,4 +1,4 @@
-"""Claims about CloudEvents at `POST /v1/events`, against a real database."""
+"""Tests for CloudEvents at `POST /v1/events`, on a real database."""
 
 from __future__ import annotations
 
@@ -22,19 +22,19 @@ MEMBERS: dict[str, object] = {"specversion": "1.0", "id": "A-1", "source": "/bil
 async def binary(
     world: World, body: bytes = b'{"n":1.0}', content_type: str = "application/json", **changed: str | None
 ) -> Reply:
-    """Post one in the binary mode; `ce_subject="x"` adds or changes a header, None leaves one out."""
+    """Post an event in binary mode. `ce_subject="x"` sets a header, and None omits one."""
     headers = {**LEAST, **{name.replace("_", "-", 1): value for name, value in changed.items()}}
     lines = [(name, value) for name, value in headers.items() if value is not None]
     return await world.request(headers=[("Content-Type", content_type), *lines], body=body)
 
 
 async def structured(world: World, *headers: tuple[str, str], **members: object) -> Reply:
-    """Post one in the structured mode, with these members on top."""
+    """Post an event in structured mode, with these additional members."""
     return await world.request(headers=[STRUCTURED, *headers], body=json.dumps({**MEMBERS, **members}).encode())
 
 
 async def stored(world: World, reply: Reply) -> dict[str, Any]:
-    """What the journal has of the event."""
+    """Return the event's journal row."""
     assert reply.status == 202, reply.body
     receipt = ids.parse(ids.RECEIPT, reply.json()["receipt_id"])
     (row,) = await world.sql("select *, forwarded::text as kept from journal where receipt_id = $1", receipt)
@@ -78,7 +78,7 @@ async def test_an_escaped_character_of_two_halves_is_one_beside_a_half(world: Wo
 
 @pytest.mark.parametrize("mode", [binary, structured])
 async def test_source_and_id_are_the_idempotency_key(world: World, mode: Any) -> None:
-    """The same pair is the same event, with other bytes a conflict; no other pair is."""
+    """The same pair replays the response, or conflicts if the body differs. Another pair is a new event."""
     first, again = await mode(world), await mode(world)
     assert (again.status, again.body) == (202, first.body)
     assert again.headers["relay-idempotent-replay"] == "true"

@@ -1,4 +1,4 @@
-"""Claims about how a CloudEvent is read from a request: what is taken, and what is said of what is not."""
+"""Tests for parsing a CloudEvent from a request."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def lines(headers: dict[str, str]) -> list[tuple[bytes, bytes]]:
 
 
 def binary(changed: dict[str, str | None]) -> Read:
-    """Read one in the binary mode with these headers changed; None leaves one out."""
+    """Parse a binary-mode event with these headers changed. None omits a header."""
     headers = {name: value for name, value in {**LEAST, **changed}.items() if value is not None}
     return read_cloudevent(Mode.BINARY, read_headers(lines(headers)), b"")
 

@@ -1,4 +1,4 @@
-"""Claims about how the elements of a batch are read, and which bytes their payloads are."""
+"""Tests for parsing a batch and extracting the exact bytes of each payload."""
 
 from __future__ import annotations
 
@@ -23,18 +23,18 @@ LIMIT = 1000
 TraceFunction = Callable[[FrameType, str, Any], Any]
 
 PAYLOADS = {
-    "an object with names in no order": b'{"b":1,"a":2}',
-    "names that repeat": b'{"d":1,"d":2}',
+    "unsorted keys": b'{"b":1,"a":2}',
+    "duplicate keys": b'{"d":1,"d":2}',
     "odd spacing": b'{ "a" :\t1 ,\r\n "b":[ ] }',
-    "numbers beyond every float": b"[1.0, 1e400, -0.0, 1234567890123456789012345]",
+    "numbers beyond float range": b"[1.0, 1e400, -0.0, 1234567890123456789012345]",
     "escapes": b'"\\u0000\\/\\u00e9\\ud83d\\ude00"',
-    "halves of surrogate pairs": b'{"a":"\\ud800","\\uDC00":"\\uDFFF\\ud800x"}',
-    "a half behind backslashes": b'"\\\\\\\\\\ud800\\\\ud800"',
-    "brackets and quotes inside of text": b'"]},\\"payload\\":[{"',
-    "text beyond ASCII": '"é😀\u2028"'.encode(),
+    "lone surrogates": b'{"a":"\\ud800","\\uDC00":"\\uDFFF\\ud800x"}',
+    "lone surrogate after backslashes": b'"\\\\\\\\\\ud800\\\\ud800"',
+    "brackets and quotes in a string": b'"]},\\"payload\\":[{"',
+    "non-ASCII text": '"é😀\u2028"'.encode(),
     "null": b"null",
     "a number": b"7",
-    "nothing in it": b"{}",
+    "empty object": b"{}",
 }
 
 
@@ -172,7 +172,7 @@ BLANKS = b" " * 100_000
         b"[%b]" % element(b'"\\ud800"', before=BLANKS),
         b"[%b,%b%b]" % (element(b'"\\ud83d\\ude00"'), BLANKS, element(b"1")),
     ],
-    ids=["between elements", "inside of one", "beside a whole pair"],
+    ids=["between elements", "inside an element", "next to a surrogate pair"],
 )
 def test_white_space_is_passed_as_a_run_and_not_byte_by_byte(body: bytes) -> None:
     lines = 0
@@ -240,7 +240,7 @@ texts = st.sampled_from([b'"a"', b'"b"', b'"c d"', b'""', b"5", b"9" * 5000, b"n
 @example([(b"type", b'"a"'), (b"event_id", b"5"), (b"event_id", b'"b"')])
 @given(st.lists(st.tuples(names, texts), max_size=5))
 def test_of_every_member_that_repeats_the_last_one_counts(members: list[tuple[bytes, bytes]]) -> None:
-    """A type and a name, as Python's own reader finds them, whatever stood there before."""
+    """The type and event ID match those that Python's `json` module reads."""
     body = b"{%b}" % b",".join(b'"%b": %b' % each for each in [*members, (b"payload", b"{}")])
     read = json.loads(body, parse_int=str_of_no_type)
     (found,) = read_elements(b"[%b]" % body, LIMIT)

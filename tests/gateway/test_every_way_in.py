@@ -1,4 +1,4 @@
-"""Claims that hold for every way in which an event may come: alone, in a batch, as a CloudEvent of either mode."""
+"""Tests that apply to every ingest format: a single event, a batch, and both CloudEvents modes."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 from tests.gateway.world import JSON, MAX_PAYLOAD_BYTES, World, element
 
 Way = Callable[[World, str, str | None, bytes], Awaitable[Any]]
-"""Posts a payload of a type under a name; answers the 202's body, or the problem document."""
+"""A function that posts a type, an idempotency key and a payload, and returns the 202 body or the problem document."""
 
 PAYLOAD = b'{"n": 1}'
 
@@ -56,7 +56,7 @@ async def written(world: World, event_type: str = "order.made") -> int:
 async def test_a_name_whose_time_is_over_names_a_new_event_and_repeats_that_one_from_then_on(
     world: World, way: Way
 ) -> None:
-    """Exactly two events, the third request is answered with the second one's body."""
+    """Two events are stored, and the third request replays the second response."""
     first = await way(world, "order.made", "k", PAYLOAD)
     await world.sql("update idempotency_keys set expires_at = now() - interval '1 second'")
     second = await way(world, "order.made", "k", PAYLOAD)
@@ -69,7 +69,7 @@ async def test_a_name_whose_time_is_over_names_a_new_event_and_repeats_that_one_
 
 @every_way
 async def test_a_name_with_other_bytes_is_a_conflict_whatever_the_bytes_mean(world: World, way: Way) -> None:
-    """Another value, other white space and other members are other requests alike."""
+    """A different value, different whitespace and different members all conflict."""
     first = await way(world, "order.made", "k", PAYLOAD)
     for changed in [b'{"n": 2}', b'{"n":1}', b'{"m": 0, "n": 1}']:
         other = await way(world, "order.made", "k", changed)
@@ -101,7 +101,7 @@ WANTED = {
 async def test_an_event_goes_to_each_endpoint_once_whose_patterns_match_as_they_are_written(
     world: World, way: Way
 ) -> None:
-    """No character but the star has a meaning, case counts, and a repeated match is one delivery."""
+    """Only `*` is special, matching is case-sensitive, and several matches produce one delivery."""
     for name, patterns in SUBSCRIPTIONS.items():
         await world.subscribe(*patterns, name=name)
     for event_type, wanted in WANTED.items():
@@ -110,14 +110,14 @@ async def test_an_event_goes_to_each_endpoint_once_whose_patterns_match_as_they_
 
 
 def sized(size: int) -> bytes:
-    """A text of so many bytes, most of them characters of several bytes each, so that some stand across any border."""
+    """Return a JSON string of `size` bytes. It is mostly multibyte characters, so some straddle any boundary."""
     inner = size - 2
     return b'"' + "€".encode() * (inner // 3) + b"x" * (inner % 3) + b'"'
 
 
 @pytest.mark.parametrize("way", WAYS[:3], ids=lambda way: way.__name__)
 async def test_a_payload_may_have_exactly_the_limit_in_bytes(world: World, way: Way) -> None:
-    """A byte more is refused, with the limit in the answer; what is taken is never cut."""
+    """One more byte is rejected with the limit in the response. An accepted payload is never truncated."""
     for size in (MAX_PAYLOAD_BYTES - 1, MAX_PAYLOAD_BYTES):
         answer = await way(world, "order.made", str(size), sized(size))
         assert answer["event_id"] == str(size)

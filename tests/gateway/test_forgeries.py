@@ -1,4 +1,4 @@
-"""Claims about requests that are forged, replayed, expired, truncated, or for another tenant: all are refused."""
+"""Tests that forged, replayed, expired, truncated and cross-tenant requests are rejected."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ Headers = list[tuple[str, str]]
 
 
 async def furnish(world: World) -> dict[str, Made]:
-    """Credentials of two tenants, some of them over."""
+    """Create credentials for two tenants, including revoked and expired ones."""
     made = {
         "admin": await world.credentials.key("admin"),
         "ingest": await world.credentials.key("ingest"),
@@ -50,7 +50,7 @@ async def furnish(world: World) -> dict[str, Made]:
 
 
 def certificates(folder: Path) -> dict[str, tuple[str, str]]:
-    """The header in which a proxy would hand on the right certificate of each source, which anybody can write."""
+    """Return a proxy header with each source's valid certificate. Any client can forge such a header."""
     authority = ClientAuthority(folder)
     ders = {name: authority.issue(f"{name}.example.com").der for name in ("mesh", "two", "three")}
     return {name: ("Client-Cert", f":{b64encode(der).decode()}:") for name, der in ders.items()}
@@ -95,7 +95,7 @@ def forgeries(
         (body, [right[0], right[1], ("Relay-Signature", right[2][1][: chance.randrange(5, 60)])]),
         (body, [right[0], ("Relay-Timestamp", str(int(now) + 1)), right[2]]),
         (body, [*right, ("Relay-Tenant", OTHER)]),
-        # certificates that come without a connection that showed them, and without a proxy that is trusted
+        # These certificates come from neither a TLS handshake nor a trusted proxy.
         (body, [shown["mesh"]]),
         (body, [("X-Forwarded-Client-Cert", f"Cert={shown['mesh'][1]}")]),
         (body, [("X-SSL-Client-S-DN", "CN=mesh.example.com"), ("X-SSL-Client-Verify", "SUCCESS")]),
@@ -105,14 +105,14 @@ def forgeries(
         (body, [shown["three"], *signed("three", made["signer and mesh"].secret, body)]),
         (body, signed("three", made["signer and mesh"].secret, body)),
         (body, [shown["mesh"], bearer(guess)]),
-        # what was taken once, under another name, as another type
+        # These replay an accepted request with another idempotency key or type.
         (captured[0], [*captured[1], ("Idempotency-Key", f"k{chance.random()}")]),
         (captured[0], [*captured[1], ("Relay-Event-Type", f"t{chance.randrange(1000)}")]),
     ]
 
 
 def lines(body: bytes, headers: Headers) -> bytes:
-    """The request as it goes over the wire."""
+    """Serialize the request as HTTP/1.1."""
     head = "".join(f"{name}: {value}\r\n" for name, value in headers)
     return (
         f"POST /v1/events HTTP/1.1\r\nhost: relay\r\ncontent-type: application/json\r\n"
@@ -148,8 +148,7 @@ async def test_forged_requests_are_all_refused_and_nothing_is_stored(world: Worl
 async def test_a_refusal_takes_the_same_work_whichever_keys_there_are(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A secret that is one character off costs what one costs that is nothing like any, and a source's what nobody's
-    does."""
+    """A nearly correct key costs as much as a random one, and a known source as much as an unknown one."""
     compared: list[str] = []
     holds = Signed.holds
 

@@ -1,4 +1,4 @@
-"""Claims about what shares an append, and who is told what."""
+"""Tests for grouping events into one append and assigning each request its result."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ NOW = datetime(2026, 1, 31, 9, 5, tzinfo=UTC)
 def submission(
     event_type: str = "a", *, key: str | None = None, body: bytes = b"{}", source: str = "anonymous"
 ) -> Submission:
-    """An accepted event; its fingerprint is its body."""
+    """Build a submission whose fingerprint is its body."""
     future: asyncio.Future[Outcome] = asyncio.Future(loop=asyncio.new_event_loop())
     future.get_loop().close()
     envelope = Envelope(
@@ -47,7 +47,7 @@ def submission(
 
 
 def routes(*subscriptions: str) -> Routes:
-    """A snapshot with one endpoint for each of these patterns."""
+    """Build a routing table with one endpoint for each pattern."""
     rules = tuple(
         Rule(endpoint_id=new_id(), consumer=f"consumer {n}", tenant=TENANT, patterns=(pattern,))
         for n, pattern in enumerate(subscriptions)
@@ -63,7 +63,7 @@ def line_of(submissions: Iterable[Submission]) -> Line:
 
 
 def _holds(_: Caller) -> None:
-    raise AssertionError("they were identified by the newest credentials")
+    raise AssertionError("callers with current credentials need no recheck")
 
 
 def take(line: Line, snapshot: Routes) -> Group:
@@ -132,7 +132,7 @@ def test_a_fault_in_the_making_of_a_group_loses_nobody() -> None:
 
 
 def _no_entropy(count: int) -> bytes:
-    raise RuntimeError("no chance")
+    raise RuntimeError("no entropy")
 
 
 def test_who_is_put_back_is_first_again() -> None:

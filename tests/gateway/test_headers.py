@@ -1,4 +1,4 @@
-"""Claims about the headers of an event."""
+"""Tests for parsing an event's headers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about requests of one name, against a real database."""
+"""Tests for idempotency keys, on a real database."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ async def test_a_hundred_requests_of_one_name_at_once_are_one_event(world: World
 
 
 async def test_a_hundred_requests_of_one_name_in_two_processes_are_one_event(world: World) -> None:
-    """Every answer is the same 202, byte for byte."""
+    """Every response is the same 202, byte for byte."""
     await world.subscribe()
     async with World.over(world.dsn) as other:
         replies = await asyncio.gather(*[each.post(event(), KEY) for _ in range(50) for each in (world, other)])
@@ -79,7 +79,7 @@ async def test_two_bodies_at_once_under_one_name_are_one_event_and_conflicts(wor
 
 
 async def test_a_conflict_does_not_swallow_the_rightful_request_behind_it(world: World) -> None:
-    """Both wait for one append, the wrong one first: what the right one repeats was stored before."""
+    """Both requests wait for the same append, with the conflicting one first."""
     first = await world.post(event(), KEY)
     async with world.appends_held():
         blocker = asyncio.create_task(world.post())

@@ -1,4 +1,4 @@
-"""Claims about `POST /v1/events`, against a real database."""
+"""Tests for `POST /v1/events`, on a real database."""
 
 from __future__ import annotations
 
@@ -172,7 +172,7 @@ async def test_a_client_that_leaves_within_its_body_leaves_nothing_behind(world:
         return {"type": "http.disconnect"}
 
     async def send(_: object) -> None:
-        raise AssertionError("there is nobody to answer")
+        raise AssertionError("no response may be sent after a disconnect")
 
     headers = [(b"content-type", b"application/json"), (b"content-length", b"10")]
     await world.gateway.routes["/v1/events"]({"type": "http", "method": "POST", "headers": headers}, receive, send)

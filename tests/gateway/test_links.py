@@ -1,5 +1,4 @@
-"""A link to the database that dies without a word, at any moment: whoever posts has an answer within the bound, and
-whoever posts it again has one event."""
+"""Tests for a database connection that dies silently: the request times out, and a retry stores one event."""
 
 from __future__ import annotations
 
@@ -15,13 +14,13 @@ from tests.support.link import Link
 
 WITHIN_SECONDS = 0.5
 PATIENCE_SECONDS = 30.0
-"""Far more than the bound: a gateway without one would hang for ever, the server being none the wiser."""
+"""Far longer than the statement timeout. Without that timeout, the gateway would hang forever."""
 
 STATEMENTS = {
-    "the append": b"append_events",
-    "the reading of the rules": b"rule_changes",
-    "the reading of the catalogue": b"s)::text as types",
-    "the reading of the credentials": b"credentials_in_force",
+    "append": b"append_events",
+    "read routing rules": b"rule_changes",
+    "read schema catalog": b"s)::text as types",
+    "read credentials": b"credentials_in_force",
 }
 
 
@@ -41,7 +40,7 @@ async def post_until_accepted(world: World, key: str) -> list[tuple[int, str]]:
 async def test_a_link_that_dies_in_the_middle_of_a_statement_is_a_503_and_the_retry_is_one_event(
     database_dsn: str, about: bytes
 ) -> None:
-    """The server has carried the statement out, and its answer never comes."""
+    """The server executes the statement, but its response never arrives."""
     async with Link(database_dsn) as link, World.over(link.dsn, within=WITHIN_SECONDS) as world:
         link.strand_next(about)
         assert set(await post_until_accepted(world, "once")) == {(503, "database_unavailable")}
@@ -59,6 +58,6 @@ async def test_a_link_that_dies_in_the_middle_of_a_wake_up_is_nothing_to_the_sen
 
         async with asyncio.timeout(PATIENCE_SECONDS):
             assert [(await world.post(event())).status for _ in range(3)] == [202] * 3
-            await eventually(stranded, PATIENCE_SECONDS, "the link has died while a wake-up was sent")
+            await eventually(stranded, PATIENCE_SECONDS, "the connection died during a wake-up")
             assert (await world.post(event())).status == 202
         link.cut()  # Otherwise the drain waits for the wake-up.

@@ -1,4 +1,4 @@
-"""Claims that only a socket can show, with the server that the product runs on."""
+"""Ingest tests that need a real socket and the production HTTP server."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ HEAD = f"POST {PATH} HTTP/1.1\r\nHost: relay\r\nContent-Type: application/json\r
 
 
 class Client:
-    """One connection, written to and read from by hand."""
+    """A raw HTTP connection."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.reader = reader
@@ -31,14 +31,14 @@ class Client:
         await self.writer.drain()
 
     async def answer(self) -> tuple[int, dict[str, str], bytes]:
-        """The next answer: status, headers in lower case, body."""
+        """Read the next response and return its status, lowercased headers and body."""
         head = (await self.reader.readuntil(b"\r\n\r\n")).decode("latin-1")
         status, *lines = head.rstrip().split("\r\n")
         headers = dict(line.lower().split(": ", 1) for line in lines)
         return int(status.split()[1]), headers, await self.reader.readexactly(int(headers["content-length"]))
 
     async def is_closed(self) -> bool:
-        """Whether nothing more comes from the other side."""
+        """Return whether the server closed the connection without sending more data."""
         try:
             return await self.reader.read() == b""
         except ConnectionResetError:
@@ -148,7 +148,6 @@ async def test_a_client_that_leaves_within_its_body_leaves_nothing_behind(world:
     "line", ["Content-Length: 5\r\nTransfer-Encoding: chunked", "Content-Length: -1", "Content-Length: 5, 5"]
 )
 async def test_a_length_that_contradicts_itself_is_no_request(shared_world: World, line: str) -> None:
-    """A length beside chunks is nobody's to choose between."""
     async with client(shared_world) as each:
         await each.send(HEAD.encode(), f"{line}\r\n\r\n".encode(), chunk(event()), b"0\r\n\r\n")
         assert (await each.answer())[0] == 400

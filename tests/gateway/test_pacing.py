@@ -1,4 +1,4 @@
-"""Claims about the pace of appends."""
+"""Tests for the delay between appends."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about how an event's type is found in its payload."""
+"""Tests for reading an event's type from its payload."""
 
 from __future__ import annotations
 
@@ -14,25 +14,25 @@ from relay.web.json_bodies import without_halves
 from relay.web.problems import ErrorCode, Refused
 
 TAKEN = {
-    "a number beyond every float": b'{"type":"a","x":1e400}',
+    "a number beyond float range": b'{"type":"a","x":1e400}',
     "an exponent of twenty digits": b'{"type":"a","x":1e99999999999999999999}',
     "an integer of 5,000 digits": b'{"type":"a","x":' + b"9" * 5000 + b"}",
     "minus zero": b'{"type":"a","x":-0.0}',
-    "half of a surrogate pair": b'{"type":"a","x":"\\ud800"}',
-    "the other half": b'{"type":"a","x":"\\udc00abc"}',
-    "halves in the wrong order": b'{"type":"a","x":"\\udc00\\ud800"}',
-    "a half before another escape": b'{"type":"a","x":"\\ud83d\\u0041"}',
-    "a half as a name": b'{"\\ud800":1,"type":"a"}',
-    "a half behind a backslash": b'{"x":"\\\\\\ud800","type":"a"}',
-    "a whole pair": b'{"x":"\\ud83d\\ude00","type":"a"}',
-    "what only looks like a half": b'{"x":"\\\\ud800","type":"a"}',
-    "a name twice": b'{"type":"a","x":1,"x":2}',
-    "an escaped zero": b'{"type":"a","x":"\\u0000"}',
-    "an escaped name": b'{"\\u0074ype":"a"}',
+    "a lone high surrogate": b'{"type":"a","x":"\\ud800"}',
+    "a lone low surrogate": b'{"type":"a","x":"\\udc00abc"}',
+    "surrogates in the wrong order": b'{"type":"a","x":"\\udc00\\ud800"}',
+    "a lone surrogate before another escape": b'{"type":"a","x":"\\ud83d\\u0041"}',
+    "a lone surrogate as a key": b'{"\\ud800":1,"type":"a"}',
+    "a lone surrogate after a backslash": b'{"x":"\\\\\\ud800","type":"a"}',
+    "a surrogate pair": b'{"x":"\\ud83d\\ude00","type":"a"}',
+    "an escaped backslash before ud800": b'{"x":"\\\\ud800","type":"a"}',
+    "a duplicate key": b'{"type":"a","x":1,"x":2}',
+    "an escaped NUL": b'{"type":"a","x":"\\u0000"}',
+    "an escaped key": b'{"\\u0074ype":"a"}',
     "line separators": '{"type":"a","x":"\u2028\u2029"}'.encode(),
     "the delete character": b'{"type":"a","x":"\x7f"}',
-    "nesting of some depth": b'{"type":"a","x":' + b"[" * 500 + b"]" * 500 + b"}",
-    "white space around": b' \t\r\n{"type":"a"}\n ',
+    "moderate nesting": b'{"type":"a","x":' + b"[" * 500 + b"]" * 500 + b"}",
+    "surrounding whitespace": b' \t\r\n{"type":"a"}\n ',
 }
 
 MALFORMED = {
@@ -51,12 +51,12 @@ MALFORMED = {
     "a bare point": b'{"type":"a","x":1.}',
     "an unknown escape": b'{"type":"a","x":"\\x"}',
     "a raw control character": b'{"type":"a","x":"\x01"}',
-    "half an escape": b'{"type":"a","x":"\\ud8',
-    "a half and then nonsense": b'{"type":"a","x":"\\ud800"]',
-    "no end": b'{"type":"a"',
+    "a truncated escape": b'{"type":"a","x":"\\ud8',
+    "invalid syntax after a lone surrogate": b'{"type":"a","x":"\\ud800"]',
+    "an unclosed object": b'{"type":"a"',
     "single quotes": b"{'type':'a'}",
-    "a bad byte in what is skipped": b'{"type":"a","x":"\xff"}',
-    "a bad byte in a name": b'{"type":"a","\xff":1}',
+    "a bad byte in a skipped value": b'{"type":"a","x":"\xff"}',
+    "a bad byte in a key": b'{"type":"a","\xff":1}',
     "an encoded surrogate": b'{"type":"a","x":"\xed\xa0\x80"}',
     "an overlong form": b'{"type":"a","x":"\xc0\x80"}',
     "utf-16": '{"type":"a"}'.encode("utf-16"),
@@ -65,20 +65,20 @@ MALFORMED = {
     "deep nesting": b'{"type":"a","x":' + b"[" * 100_000 + b"]" * 100_000 + b"}",
     "deep nesting of objects": b'{"type":"a","x":' + b'{"a":' * 100_000 + b"1" + b"}" * 100_000 + b"}",
     "a type with a space": b'{"type":"a b"}',
-    "a type with a zero": b'{"type":"a\\u0000"}',
-    "a type of half a pair": b'{"type":"\\ud800"}',
-    "a type beyond ascii": '{"type":"rechnung.bezählt"}'.encode(),
+    "a type with a NUL": b'{"type":"a\\u0000"}',
+    "a type with a lone surrogate": b'{"type":"\\ud800"}',
+    "a non-ASCII type": '{"type":"rechnung.bezählt"}'.encode(),
     "a type that is too long": b'{"type":"' + b"a" * 129 + b'"}',
     "a type with an empty segment": b'{"type":"a..b"}',
 }
 
 WITHOUT_A_TYPE = {
     "no members": b"{}",
-    "none at the top": b'{"x":{"type":"a"}}',
+    "a nested type only": b'{"x":{"type":"a"}}',
     "a number": b'{"type":1}',
     "null": b'{"type":null}',
     "an object": b'{"type":{"a":"b"}}',
-    "an empty one": b'{"type":""}',
+    "an empty string": b'{"type":""}',
 }
 
 
@@ -123,7 +123,7 @@ types = st.lists(
 @example([(b"type", b'"bad type"'), (b"type", b'"b"')])
 @given(types)
 def test_of_a_repeated_type_the_last_one_counts_as_for_most_readers(members: list[tuple[bytes, bytes]]) -> None:
-    """Whatever stood there before: Python's own reader says which one it is."""
+    """The result matches Python's `json` module."""
     payload = b"{%b}" % b",".join(b'"%b": %b' % each for each in members)
     last = json.loads(payload, parse_int=str_of_no_type).get("type")
     if last in ("a", "b"):
@@ -136,7 +136,7 @@ def test_of_a_repeated_type_the_last_one_counts_as_for_most_readers(members: lis
 
 
 def str_of_no_type(_: str) -> int:
-    """Numbers of thousands of digits are none that Python converts, and none of them is a type."""
+    """Skip integer conversion, which Python rejects for thousands of digits. An integer is never a valid type."""
     return 0
 
 

@@ -1,4 +1,4 @@
-"""The quorum, seen by senders: three real servers, of which the standbys stop when the test says so."""
+"""Tests for quorum confirmation on a three-server cluster whose standbys freeze on demand."""
 
 from __future__ import annotations
 
@@ -144,11 +144,11 @@ async def test_a_quorum_that_comes_back_before_the_void_makes_it_a_202_after_all
     posting = asyncio.create_task(post_without_quorum(world))
     await eventually(partial(is_written, world), DEADLINE, "the event is written")
     async with world.database.transaction() as holding:
-        # the void locks the delivery first, and asks the standbys then
+        # The void locks the delivery first and checks the standbys afterward.
         await holding.execute("select from deliveries for update")
         await world.ear.until(lambda: world.ear.of(QuorumLost) != [], DEADLINE)
         cluster.thaw()
-        await eventually(partial(has_caught_up, world), DEADLINE, "a standby has everything")
+        await eventually(partial(has_caught_up, world), DEADLINE, "a standby has caught up")
     assert (await posting).status == 202
     assert await statuses(world) == [("pending", False)]
 
@@ -180,7 +180,7 @@ async def test_a_replay_is_not_confirmed_once_its_event_is_void(
 async def test_what_a_replay_at_another_gateway_was_told_is_not_taken_back(
     world: World, cluster: Cluster, cluster_database: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The first gateway's void is late: another one has proved the event meanwhile, and more was written since."""
+    """The first gateway's void is delayed. Meanwhile another gateway confirms the event, and more WAL is written."""
     may_void = hold_voids(monkeypatch)
     async with World.over(cluster.dsn(cluster_database), quorum=2) as other:
         await other.gateway.start()

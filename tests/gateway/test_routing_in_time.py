@@ -1,4 +1,4 @@
-"""Claims about rules that change while events come in, against a real database."""
+"""Tests for routing rules that change while events arrive, on a real database."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.gateway.world import TENANT, World, event
 
 
 async def test_an_endpoint_created_before_a_post_gets_its_event_under_load_in_two_processes(world: World) -> None:
-    """Both gateways are kept busy by other senders, so their snapshots are used, and stale, all the time."""
+    """Other senders keep both gateways busy, so their cached rules are constantly in use and stale."""
     over = asyncio.Event()
 
     async def load(gateway: World) -> int:
@@ -45,7 +45,7 @@ async def test_an_endpoint_removed_before_a_post_gets_nothing_more(world: World)
 
 
 async def test_the_answer_names_what_was_stored_after_the_rules_changed(world: World) -> None:
-    """The first group was routed by old rules; what its senders read, and repeat, must be the second routing."""
+    """The group is first routed with stale rules. The response and its replay must show the second routing."""
     key = ("Idempotency-Key", "k")
     await world.gateway.start()
     async with World.over(world.dsn) as other:
@@ -58,7 +58,7 @@ async def test_the_answer_names_what_was_stored_after_the_rules_changed(world: W
 
 
 async def test_a_test_event_whose_endpoint_was_removed_meanwhile_is_stored_nowhere(world: World) -> None:
-    """Stored without a route, a later re-drive would send it to whoever subscribed to everything."""
+    """If it were stored without a route, a later re-drive would send it to every catch-all endpoint."""
     endpoint = await world.subscribe("nothing.else")
     await world.subscribe("*")
     await world.gateway.start()

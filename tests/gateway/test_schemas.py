@@ -1,4 +1,4 @@
-"""Payloads and their types' schemas: what fits is taken under the version it fits, what does not is refused where."""
+"""Tests for validating payloads against the schema of their event type."""
 
 from __future__ import annotations
 
@@ -232,7 +232,7 @@ async def test_a_thousand_events_are_checked_and_others_have_their_turn(world: W
 async def test_a_schema_that_is_new_to_a_gateway_is_read_once_and_waits_for_no_other(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Else whoever wants one lines up behind all who want others, each for as long as a busy judge lets it wait."""
+    """Otherwise a request would queue behind the loads of all other schemas, each of which can wait for a busy pool."""
     names = [f"t{n}" for n in range(4)]
     for name in names:
         await world.put_schema(f"{name}/v1", True)
@@ -249,7 +249,7 @@ async def test_a_schema_that_is_new_to_a_gateway_is_read_once_and_waits_for_no_o
     monkeypatch.setattr(world.judge, "weigh", noted)
     async with judge_is_busy(world.judge):
         posts = [asyncio.create_task(world.post(event(name))) for name in names * 2]
-        await eventually(all_have_asked, 30.0, "each schema waits for the judge's turn")
+        await eventually(all_have_asked, 30.0, "every schema is waiting for the validator pool")
     assert [reply.status for reply in await asyncio.gather(*posts)] == [202] * 8
     assert len(asked) == len(names)
 
@@ -284,7 +284,7 @@ async def test_of_a_cloudevent_the_payload_is_checked_as_it_is(world: World) -> 
     assert (await world.request(headers=structured, body=body)).status == 202
 
 
-# A stored schema that is bad, however it came there
+# `put_schema` bypasses the API's checks, so these tests can store invalid schemas.
 @pytest.mark.parametrize("port_in", ["$ref", "$schema", "$dynamicRef"])
 async def test_no_schema_makes_anybody_open_a_socket(world: World, port_in: str) -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
@@ -335,7 +335,7 @@ async def test_work_without_bound_ends_in_a_refusal_while_others_are_served(worl
             assert (await world.post(event("plain"))).status == 202
         assert not attack.done()
     assert faults(await attack) == [("", BEYOND_BOUNDS.detail)]
-    # and the next one is judged by another judge
+    # A replacement process validates the next payload.
     assert (await world.post(event("bomb", a={}))).status == 202
 
 
@@ -350,7 +350,7 @@ async def test_patterns_that_backtrack_are_looked_at_to_the_end(world: World) ->
         for size in (1, 1500):
             slow = await world.post(event("redos", s=HOSTILE * size))
             keys = await world.post(event("redos.keys", **{HOSTILE * size: 1}))
-            # each was looked at to its end: backtracking would take longer than there is, by far
+            # Both validations finished. A backtracking engine would far exceed the CPU limit.
             assert (faults(slow)[0][0], keys.status) == ("/s", 202), (pattern, size)
 
 
@@ -360,7 +360,6 @@ async def test_a_format_says_what_is_meant_and_is_not_checked(world: World) -> N
         assert (await world.post(event("a", s="@" * 60_000))).status == 202, kind
 
 
-# Numbers are compared as they are written, and go out as they came
 async def test_numbers_are_compared_exactly_and_stay_as_they_are(world: World) -> None:
     cases = [
         (b"9" * 5000, {"type": "integer"}, True),

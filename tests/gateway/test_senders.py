@@ -1,4 +1,4 @@
-"""Claims about who may send: bearers, signatures, scopes, tenants, and credentials that end while events come in."""
+"""Tests for ingest authentication: bearer tokens, signatures, scopes, tenants and revocation."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ TYPED = ("Relay-Event-Type", "form.sent")
 
 
 async def keyed(world: World) -> Made:
-    """The first key: from now on nobody is anonymous."""
+    """Create an admin key, which ends anonymous access."""
     return await world.credentials.key("admin")
 
 
 async def whose(world: World) -> list[tuple[str, str]]:
-    """Tenant and source of all events, in their order."""
+    """Return the tenant and source of every stored event, in order."""
     return [
         (row["tenant"], row["source"]) for row in await world.sql("select tenant, source from journal order by number")
     ]
@@ -69,7 +69,7 @@ async def test_the_first_key_ends_anonymous_access_at_once_in_every_gateway(worl
 
 
 async def test_a_gateway_that_knows_of_no_credential_yet_takes_the_first_ones(world: World) -> None:
-    """It must not take their holders for anonymous, and refuse them as such when it learns better."""
+    """The gateway must not treat their holders as anonymous and then reject them when its cache refreshes."""
     async with (
         World.over(world.dsn, vault=world.vault) as by_bearer,
         World.over(world.dsn, vault=world.vault) as by_hmac,
@@ -140,7 +140,7 @@ async def test_an_event_that_waits_when_its_key_is_revoked_is_not_stored(world: 
 
 @pytest.mark.parametrize("bad_one_too", [False, True])
 async def test_a_batch_that_waits_when_its_key_is_revoked_is_refused_whole(world: World, bad_one_too: bool) -> None:
-    """One 401 as for any request, and nothing of what a revoked key would have been told."""
+    """The response is a single 401, with no per-event results."""
     await keyed(world)
     stays, gone = [await world.credentials.key("ingest") for _ in range(2)]
     for key in (stays, gone):
@@ -193,16 +193,16 @@ async def test_refusals_count_under_their_reason(world: World) -> None:
 
 
 BODIES = {
-    "a line's end": event() + b"\n",
+    "trailing newline": event() + b"\n",
     "spaces": b' { "type" :  "a" } ',
-    "repeated names": b'{"type":"a","n":1,"n":2}',
+    "duplicate keys": b'{"type":"a","n":1,"n":2}',
     "large numbers": b'{"type":"a","n":1e400}',
     "escapes": rb'{"type":"a","t":"\u00e9\ud800"}',
 }
 
 
 async def test_a_signature_is_over_the_bytes_as_they_came(world: World) -> None:
-    """Nothing is parsed and written again, in one piece or in many; one flipped byte is a 401."""
+    """The body is never re-serialized, whether or not it is chunked. One flipped byte returns 401."""
     await keyed(world)
     for content_type in ("application/json", "Application/JSON", "application/json; charset=utf-8"):
         source = await world.credentials.source("hmac")
@@ -285,17 +285,17 @@ async def test_a_signed_batch_counts_once(world: World) -> None:
 
 
 async def pass_time(world: World, seconds: float) -> None:
-    """Have all names and signed requests be so much older, and the pruner come by."""
+    """Age all idempotency keys and signed requests by `seconds`, and prune the expired ones."""
     for table in ("idempotency_keys", "signed_requests"):
-        await world.sql(f"update {table} set expires_at = expires_at - make_interval(secs => $1)", seconds)  # noqa: S608 - our own names
-        await world.sql(f"delete from {table} where expires_at <= now()")  # noqa: S608 - our own names
+        await world.sql(f"update {table} set expires_at = expires_at - make_interval(secs => $1)", seconds)  # noqa: S608 - constant table names
+        await world.sql(f"delete from {table} where expires_at <= now()")  # noqa: S608 - constant table names
 
 
 SIGNED_REQUESTS = {
     "an event": (event(), False, []),
-    "an event with a name": (event(), False, [("Idempotency-Key", "k")]),
+    "an event with a key": (event(), False, [("Idempotency-Key", "k")]),
     "a batch": (b'[{"type":"a","payload":1},{"type":"a","payload":1}]', True, []),
-    "a batch with names": (
+    "a batch with keys": (
         b'[{"type":"a","event_id":"j","payload":1},{"type":"b","event_id":"k","payload":2}]',
         True,
         [],
@@ -310,7 +310,7 @@ async def test_a_signed_request_counts_once_as_long_as_its_timestamp_is_fresh_ho
     await keyed(world)
     source = await world.credentials.source("hmac")
     body, is_batch, named = SIGNED_REQUESTS[kind]
-    # a timestamp may be 300 s ahead, and is fresh until it is as far behind
+    # A timestamp may be 300 s in the future, and stays valid until it is 300 s in the past.
     headers = [*signed(source.name, source.secret, body, at=time.time() + 295), *named]
     async with World.over(world.dsn, vault=world.vault, key_retention_seconds=60.0) as short:
         post = short.post_batch if is_batch else short.post
@@ -323,7 +323,7 @@ async def test_a_signed_request_counts_once_as_long_as_its_timestamp_is_fresh_ho
     assert await world.count("journal") == stored
 
 
-@pytest.mark.parametrize("kind", [kind for kind in SIGNED_REQUESTS if "name" in kind])
+@pytest.mark.parametrize("kind", [kind for kind in SIGNED_REQUESTS if "key" in kind])
 async def test_a_name_that_is_signed_anew_is_not_forgotten_before_that_signature(world: World, kind: str) -> None:
     await keyed(world)
     source = await world.credentials.source("hmac")
@@ -386,7 +386,7 @@ async def test_a_rotated_secret_counts_at_once_and_the_one_before_it_until_its_t
 async def test_a_secret_whose_time_is_over_is_refused_by_a_gateway_that_took_it_before(
     world: World, proof: str, code: str
 ) -> None:
-    """Nothing changes in the database at that moment, so nothing there makes what the gateway knows stale."""
+    """Expiry changes nothing in the database, so no version change invalidates the gateway's cache."""
     ahead = [0.0]
     ambient = replace(real_ambient(), monotonic=lambda: time.monotonic() + ahead[0])
     await keyed(world)
@@ -404,7 +404,7 @@ async def test_a_secret_whose_time_is_over_is_refused_by_a_gateway_that_took_it_
 
 
 async def test_rotating_under_load_refuses_nobody_who_has_one_of_the_two(world: World) -> None:
-    """Half of the senders switch at once, half of them only right before the next rotation."""
+    """Half of the senders switch immediately, and the others just before the next rotation."""
     await keyed(world)
     made = await world.credentials.source("bearer", name="billing")
     over, secrets, done = asyncio.Event(), [made.secret] * 4, [0] * 4
@@ -422,7 +422,7 @@ async def test_rotating_under_load_refuses_nobody_who_has_one_of_the_two(world: 
         async def all_went_on() -> bool:
             return all(now >= then + 3 for now, then in zip(done, before, strict=True))
 
-        await eventually(all_went_on, 30.0, "every sender got some answers")
+        await eventually(all_went_on, 30.0, "every sender got several responses")
 
     async with World.over(world.dsn, vault=world.vault) as other:
         senders = [asyncio.create_task(load(gateway, n)) for n, gateway in enumerate([world, other] * 2)]
@@ -452,7 +452,7 @@ async def test_a_source_that_asks_for_two_proofs_is_proved_by_both_alone(world: 
 
 
 async def test_one_name_of_two_tenants_is_two_requests(world: World) -> None:
-    """Another tenant's K is independent, with the same body and with another."""
+    """Another tenant's key is independent, whether or not the body is the same."""
     await keyed(world)
     await world.credentials.tenant(B)
     ours, theirs = await world.credentials.key("ingest"), await world.credentials.key("ingest", tenant=B)
@@ -485,7 +485,7 @@ async def test_an_operator_and_a_key_of_the_tenant_with_the_same_name_are_two_se
     ours = await world.post(event(n=2), bearer(operator.secret), ("Relay-Tenant", B), name)
     assert (theirs.status, ours.status) == (202, 202)
     assert await whose(world) == [(B, "key:ops"), (B, "operator:ops")]
-    # also when it was identified by older credentials, and at home it is what it was
+    # The same holds with a stale credential cache. In its own tenant, the operator sends as an ordinary key.
     await world.credentials.key("read")
     again = await world.post(event(n=2), bearer(operator.secret), ("Relay-Tenant", B), name)
     assert again.body == ours.body
@@ -566,7 +566,7 @@ async def test_a_database_that_is_away_is_told_as_such(world: World) -> None:
 
 
 async def test_a_forged_flood_asks_the_database_a_few_times(world: World) -> None:
-    """However many bad keys come at once, one question is under way."""
+    """Only one credential query runs at a time, however many bad keys arrive."""
     await keyed(world)
     asked = 0
     register = world.gateway.register
@@ -577,7 +577,7 @@ async def test_a_forged_flood_asks_the_database_a_few_times(world: World) -> Non
         asked += 1
         return await read(known)
 
-    register._read = counted  # type: ignore[assignment]  # only to be counted
+    register._read = counted  # type: ignore[assignment] # wraps the loader to count its calls
     replies = await asyncio.gather(*(world.post(event(), bearer(f"forged-{n}")) for n in range(300)))
     assert {refused(reply) for reply in replies} == {(401, "credential_invalid")}
     assert asked < 30

@@ -1,4 +1,4 @@
-"""Claims about the spans of requests, as they are told, and about what events carry on."""
+"""Tests for the spans of ingest requests and the trace context that events forward."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about a database that refuses an append: for what is in an event, or for others' locks."""
+"""Tests for appends that the database rejects, because of an event's data or a lock conflict."""
 
 from __future__ import annotations
 
@@ -47,13 +47,13 @@ ALWAYS = 10**9
 
 
 async def judged(world: World, body: str) -> None:
-    """From now on the database judges each event that is appended."""
+    """Install a trigger that runs `body` for each appended event."""
     async with world.database.connection() as connection:
         await connection.execute("create sequence tries;" + _TRIGGER.format(body=body))
 
 
 async def posted_together(world: World, *types: str) -> list[Reply]:
-    """Events that share one append: what comes while another one is under way."""
+    """Post events while another append is blocked, so that they share the next append."""
     async with world.appends_held():
         first = asyncio.create_task(world.post())
         await world.until_an_append_waits()
@@ -85,11 +85,11 @@ async def test_one_guilty_event_costs_its_group_few_appends(world: World, monkey
 
     async def counting(*arguments: object) -> object:
         next(counted)
-        return await append(*arguments)  # type: ignore[arg-type] # handed on as they came
+        return await append(*arguments)  # type: ignore[arg-type] # arguments are passed through
 
     monkeypatch.setattr(Journal, "append", counting)
     await posted_together(world, *("innocent" if n != 37 else "guilty" for n in range(64)))
-    assert next(counted) == 1 + 1 + 2 * 6, "the one that was under way, the group, and two halves each time"
+    assert next(counted) == 1 + 1 + 2 * 6, "the blocked append, the whole group, and two halves per bisection"
 
 
 async def test_a_refused_event_counts_as_refused_and_is_logged_without_its_payload(
@@ -135,16 +135,15 @@ async def test_the_next_events_share_their_appends_again(world: World) -> None:
 
 @dataclass
 class Patience:
-    """A clock that moves by the pauses that are made, and remembers them."""
+    """A clock that records each sleep and advances by it."""
 
     pauses: list[float] = field(default_factory=list)
 
     async def sleep(self, seconds: float) -> None:
-        """Let so much time pass at once."""
         self.pauses.append(seconds)
 
     def ambient(self) -> Ambient:
-        """A world with this clock, in which chance always draws a half."""
+        """Return a runtime that uses this clock and always draws 0.5."""
         return replace(real_ambient(), monotonic=lambda: sum(self.pauses), draw=lambda: 0.5, sleep=self.sleep)
 
 
@@ -155,7 +154,7 @@ def patience() -> Patience:
 
 @pytest.fixture
 async def patient(database_dsn: str, patience: Patience) -> AsyncIterator[World]:
-    """A gateway that waits by that clock."""
+    """Run a gateway on the fake clock."""
     async with World.over(database_dsn, ambient=patience.ambient(), redone_seconds=REDONE_SECONDS) as made:
         yield made
 
@@ -203,9 +202,9 @@ async def test_a_drain_ends_the_wait_for_others_locks(database_dsn: str) -> None
 
 @dataclass
 class Hanging:
-    """A database that hangs until it is given up, and the clock by which that takes as long as it may.
+    """A journal whose appends hang until they time out, with a fake clock that advances by the timeout.
 
-    Nothing is given up before so many events have been taken in, and whoever is answered has heard it.
+    An append times out only after `events` events were submitted and every resolved request has recorded its wait.
     """
 
     events: int
@@ -219,11 +218,11 @@ class Hanging:
 
     @property
     def answered(self) -> int:
-        """How many events have got their answer."""
+        """Return the number of events that have a result."""
         return sum(submission.outcome.done() for submission in self.taken)
 
     def stand_before(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        """From now on hear of every event and every append, and let these hang when told."""
+        """Patch the appender to record submissions, and the journal to hang while `hangs` is set."""
         append, take = Journal.append, Appender.take
 
         async def hang(journal: Journal, *arguments: Any, **named: Any) -> Any:
@@ -250,7 +249,7 @@ class Hanging:
 async def test_no_sender_waits_long_for_a_database_that_hangs(
     database_dsn: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Whoever came while an append hung must not wait for the next one to hang as well."""
+    """A request that arrives during a hanging append must not also wait for the next append to time out."""
     hanging = Hanging(events=20)
 
     async def post(world: World, number: int) -> None:
@@ -279,7 +278,7 @@ async def test_no_sender_waits_long_for_a_database_that_hangs(
 
 
 async def test_a_database_that_answers_and_cannot_write_is_counted_apart(world: World, database_dsn: str) -> None:
-    """As with a full disk, or behind a failover."""
+    """This happens with a full disk or after a failover."""
     async with world.database.connection() as connection:
         name = urlsplit(database_dsn).path[1:]
         await connection.execute(f"alter database {name} set default_transaction_read_only = on")

@@ -1,4 +1,4 @@
-"""Claims about when wake-ups are sent, by a clock that moves by the pauses that are made."""
+"""Tests for the throttling of dispatcher wake-ups, on a fake clock."""
 
 from __future__ import annotations
 
@@ -15,18 +15,17 @@ from tests.support.world import real_ambient
 
 @dataclass
 class Clock:
-    """What time it is, and when something was sent."""
+    """A fake clock that also acts as the wake-up sender and records the send times."""
 
     now: float = 100.0
     sent_at: list[float] = field(default_factory=list)
 
     async def sleep(self, seconds: float) -> None:
-        """Let so much time pass at once, and whoever wants to have a turn."""
+        """Yield to other tasks, then advance the clock."""
         await asyncio.sleep(0)
         self.now += seconds
 
     async def send(self) -> None:
-        """Take nobody's time."""
         self.sent_at.append(self.now)
 
 
@@ -37,7 +36,6 @@ def clock() -> Clock:
 
 @pytest.fixture
 def wakeups(clock: Clock) -> Wakeups:
-    """Wake-ups that are sent by that clock."""
     return Wakeups(cast("WakeupSender", clock), replace(real_ambient(), monotonic=lambda: clock.now, sleep=clock.sleep))
 
 

@@ -1,6 +1,6 @@
-"""A gateway over a real database, and what its tests say to it.
+"""A test harness that runs a gateway on a real database.
 
-Owns the wiring that the composition root does in the product, with the real clocks.
+It wires the parts together as `relay.app` does, with real clocks.
 """
 
 from __future__ import annotations
@@ -51,24 +51,24 @@ Headers = Iterable[tuple[str, str]]
 
 
 def event(event_type: str = "invoice.paid", **members: object) -> bytes:
-    """The body of an event."""
+    """Build the JSON body of an event."""
     return json.dumps({"type": event_type, **members}).encode()
 
 
 def element(event_type: str = "invoice.paid", event_id: str | None = None, payload: bytes = b"{}") -> bytes:
-    """One event of a batch; its payload is written as it is."""
+    """Build one element of a batch, with the payload inserted verbatim."""
     named = b"" if event_id is None else b',"event_id":%b' % json.dumps(event_id).encode()
     return b'{"type":%b%b,"payload":%b}' % (json.dumps(event_type).encode(), named, payload)
 
 
 def new_id() -> UUID:
-    """An id of now."""
+    """Return a UUIDv7 for the current time."""
     return ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
 
 
 @dataclass(frozen=True, slots=True)
 class World:
-    """One process's gateway, and a look at what it wrote."""
+    """One gateway, with helpers to call it and to inspect its database."""
 
     dsn: str
     database: Database
@@ -98,9 +98,9 @@ class World:
         judge: Judge | None = None,
         **tuning: float,
     ) -> AsyncIterator[World]:
-        """Run a gateway on that database and drain it at the end.
+        """Run a gateway on the database and drain it at the end.
 
-        `tuning` sets fields of `AppendTuning`. A `judge` that is passed in stays open.
+        `tuning` sets fields of `AppendTuning`. A validator pool that is passed in stays open.
         """
         tuning = {"redone_seconds": DEADLINE, "void_seconds": DEADLINE, **tuning}
         database = await until_available(partial(Database.connect, dsn, name="relay-tests", size=4, within=within))
@@ -155,21 +155,20 @@ class World:
         declared: bool = True,
         path: str = PATH,
     ) -> Reply:
-        """One request to a route."""
         app = self.gateway.routes[path]
         return await call(app, method, path, headers=headers, body=body, declared=declared)
 
     async def post(self, body: bytes | None = None, *headers: tuple[str, str]) -> Reply:
-        """Post an event as JSON, with these headers on top."""
+        """Post an event as JSON, with these additional headers."""
         return await self.request(headers=(JSON, *headers), body=event() if body is None else body)
 
     async def post_batch(self, body: bytes | Sequence[bytes], *headers: tuple[str, str]) -> Reply:
-        """Post a batch: its whole body, or its elements."""
+        """Post a batch, given as a complete body or as a sequence of elements."""
         whole = body if isinstance(body, bytes) else b"[%b]" % b",".join(body)
         return await self.request(headers=(JSON, *headers), body=whole, path=BATCH_PATH)
 
     async def subscribe(self, *patterns: str, name: str | None = None) -> UUID:
-        """Create an endpoint for these types, all of them if none is given."""
+        """Create an endpoint for these type patterns, or for all types if none is given."""
         endpoint = new_id()
         config = EndpointConfig(
             name=name or f"endpoint-{endpoint.hex}", url="http://127.0.0.1:9/", event_types=patterns or ("*",)
@@ -179,30 +178,27 @@ class World:
         return endpoint
 
     async def put_schema(self, name: str, schema: object) -> None:
-        """Put a schema into the catalogue, as it is or as JSON, whatever it is."""
+        """Store a schema without validating it. Bytes are stored verbatim, and anything else as JSON."""
         text = schema if isinstance(schema, bytes) else json.dumps(schema).encode()
         await self.schemas.put(TENANT, read_name(name), text)
 
     async def sql(self, query: str, *arguments: object) -> list[asyncpg.Record]:
-        """Look into the database."""
         async with self.database.connection() as connection:
             rows: list[asyncpg.Record] = await connection.fetch(query, *arguments)
         return rows
 
     async def count(self, table: str) -> int:
-        """How many rows a table has."""
-        (row,) = await self.sql(f"select count(*) from {table}")  # noqa: S608 - the tests' own names
+        (row,) = await self.sql(f"select count(*) from {table}")  # noqa: S608 - the table names are constants
         count: int = row[0]
         return count
 
     async def stored_nothing(self) -> bool:
-        """Whether no request has left a trace."""
         counts = [await self.count(table) for table in ("journal", "receipts", "deliveries", "idempotency_keys")]
         return not any(counts)
 
     @asynccontextmanager
     async def appends_held(self) -> AsyncIterator[None]:
-        """Inside the block no append gets past the partition heads; they go on behind it."""
+        """Block all appends for the duration of the context, by locking the partition heads."""
         holder = await asyncpg.connect(self.dsn)
         try:
             async with holder.transaction():
@@ -212,7 +208,7 @@ class World:
             await holder.close()
 
     async def until_an_append_waits(self) -> None:
-        """Return once an append has come to a lock that `appends_held` holds."""
+        """Wait until an append is blocked by `appends_blocked`."""
         async with asyncio.timeout(DEADLINE):
             while not await self.sql(
                 "select 1 from pg_locks where not granted and locktype in ('transactionid', 'tuple')"
@@ -220,9 +216,9 @@ class World:
                 pass
 
     async def until_waiting(self, events: int, posts: Sequence[asyncio.Task[Reply]] = ()) -> None:
-        """Return once so many events wait for the append after the one under way, less those of `posts` answered."""
+        """Wait until the queued events and the finished `posts` add up to `events`."""
 
         async def they_wait() -> bool:
             return len(self.gateway.appender._line) + sum(post.done() for post in posts) == events
 
-        await eventually(they_wait, DEADLINE, f"{events} events wait")
+        await eventually(they_wait, DEADLINE, f"{events} events are queued")
