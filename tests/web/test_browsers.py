@@ -1,4 +1,4 @@
-"""Claims about what a browser says of the page that a request comes from."""
+"""Tests for detecting cross-site and DNS rebinding requests from their headers."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ BROWSER = {b"accept-language": b"en"}
 @pytest.mark.parametrize(
     "headers",
     [
-        {},  # HTTP/1.0, and no browser
+        {},  # HTTP/1.0, so not a browser.
         {b"host": OWN},
         {b"host": b"localhost"},
         {b"host": b"relay"},
         {b"host": b"relay", **BROWSER},
-        {b"host": b"relay.example"},  # a program's
+        {b"host": b"relay.example"},  # Not a browser.
         {b"host": b"relay.localhost:80"},
-        {b"host": b"host.docker.internal:8080", b"accept-language": b"*"},  # Node's fetch in a container
+        {b"host": b"host.docker.internal:8080", b"accept-language": b"*"},  # Node's fetch in a container.
         {b"host": b"[::1]:8080"},
         {b"host": OWN, b"origin": b"http://127.0.0.1:8080"},
         {b"host": OWN, b"sec-fetch-site": b"same-origin", b"origin": b"https://relay.example"},
@@ -38,7 +38,7 @@ def test_what_is_of_this_machine_is_not_from_elsewhere(headers: dict[bytes, byte
         {b"host": b"127.0.0.1.evil.example:8080", **BROWSER},
         {b"host": b"localhost.evil.example", **BROWSER},
         {b"host": b"127.0.0.1, evil.example", **BROWSER},
-        {b"host": b"evil.example", b"accept-language": b"*"},  # a page may set it
+        {b"host": b"evil.example", b"accept-language": b"*"},  # A page can set this value.
         {b"host": b"docker.internal.evil.example", **BROWSER},
         {b"host": b"evil.notinternal", **BROWSER},
         {b"host": b"host.docker.internal", b"origin": b"http://evil.example"},

@@ -1,4 +1,4 @@
-"""Claims about reading certificates: whatever bytes come, they are a certificate or they are not."""
+"""Tests for parsing client certificates from arbitrary bytes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about the credentials that a process knows: how it asks for the newest ones, and for whom an answer counts."""
+"""Tests for how concurrent callers refresh the credential cache."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from relay.web.auth.caller import Register
 
 
 class Store:
-    """Answers each question when it is let, with credentials that have changed by then."""
+    """A store whose reads block until released. Each read returns a newer version."""
 
     def __init__(self) -> None:
         self.asked = 0
@@ -30,11 +30,11 @@ class Store:
         return Credentials(version, (), {}, ())
 
     def answer(self) -> None:
-        """Let the question under way, or the next one, be answered."""
+        """Let the current read, or the next one, finish."""
         self._let.release()
 
     async def until_asked(self) -> None:
-        """Return once a question, one more than before, is under way."""
+        """Wait until one more read has started."""
         async with asyncio.timeout(10):
             await self._heard.acquire()
 
@@ -50,7 +50,7 @@ def register(store: Store) -> Register:
 
 
 async def asking(register: Register, count: int = 1) -> list[asyncio.Task[Credentials]]:
-    """So many who ask for the newest ones, all of whom have come by now."""
+    """Start `count` tasks that request the latest credentials, and let them run until they block."""
     tasks = [asyncio.create_task(register.newest()) for _ in range(count)]
     await asyncio.sleep(0)
     return tasks
@@ -59,7 +59,7 @@ async def asking(register: Register, count: int = 1) -> list[asyncio.Task[Creden
 async def test_whoever_comes_while_an_answer_is_on_its_way_shares_the_next_one(
     store: Store, register: Register
 ) -> None:
-    """The answer may be older than what they saw."""
+    """The read in progress may predate a change that these callers have already seen."""
     (early,) = await asking(register)
     await store.until_asked()
     late = await asking(register, 20)

@@ -1,4 +1,4 @@
-"""Claims about bodies coming in and answers going out."""
+"""Tests for reading request bodies and sending responses."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ LIMIT = 10
 
 
 def pieces(*parts: bytes, whole: bool = True) -> Receive:
-    """A client that sends these pieces and, unless it is whole, leaves then."""
+    """Return a `receive` callable that yields these chunks, then disconnects unless `complete` is set."""
     messages: list[Message] = [{"type": "http.request", "body": part, "more_body": True} for part in parts]
     if whole:
         messages[-1]["more_body"] = False
@@ -36,7 +36,7 @@ def chunked(receive: Receive) -> Intake:
 
 
 class Sent:
-    """What went out."""
+    """An ASGI `send` callable that records its messages."""
 
     def __init__(self) -> None:
         self.messages: list[Message] = []
@@ -50,7 +50,7 @@ class Sent:
 
 async def never() -> Message:
     await asyncio.Event().wait()
-    raise AssertionError("nothing ever comes")
+    raise AssertionError("unreachable")
 
 
 async def test_a_body_in_pieces_is_put_together() -> None:
@@ -201,7 +201,7 @@ async def test_a_request_that_declares_no_body_has_ended(declared: bytes | None)
 
 
 def slow(*parts: bytes) -> tuple[Receive, asyncio.Event]:
-    """A client that sends these pieces and the last one only when the event is set."""
+    """Return a `receive` callable that holds back its last chunk until the returned event is set."""
     go_on = asyncio.Event()
     left = iter(parts)
     waiting = len(parts)
@@ -225,7 +225,7 @@ async def test_all_bodies_under_read_together_have_a_bound_and_what_ended_makes_
     with pytest.raises(Refused) as refused:
         await reader.read(chunked(pieces(b"abc", b"defg", b"h")))
     assert refused.value.problem.code is ErrorCode.OVERLOADED
-    assert await reader.read(chunked(pieces(b"0123456789"))) == b"0123456789", "what comes in one piece is not kept"
+    assert await reader.read(chunked(pieces(b"0123456789"))) == b"0123456789", "a single chunk needs no budget"
     go_on.set()
     assert await reading == b"abcdefg"
     assert heap.bytes == 0

@@ -1,4 +1,4 @@
-"""Claims about how instants are written."""
+"""Tests for formatting timestamps."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from relay.web import timestamps
 
-# up to the year 9992, in seconds: further out, a zone's offset no longer fits
+# Stop at the year 9992, because a time zone offset could overflow later dates.
 some_instant = st.integers(min_value=-30_000_000_000_000_000, max_value=253_000_000_000_000_000).map(
     lambda microseconds: datetime(1970, 1, 1, tzinfo=UTC) + timedelta(microseconds=microseconds)
 )

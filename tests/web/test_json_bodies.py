@@ -1,4 +1,4 @@
-"""Claims about what counts as JSON."""
+"""Tests for JSON content types and JSON decoding."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def test_no_content_type_raises(value: bytes) -> None:
 
 @pytest.mark.parametrize("piece", [b";   ", b" ;", b"; a=b ", b'; a="\\"', b"\t", b";;  "])
 def test_no_content_type_takes_long_to_refuse(piece: bytes) -> None:
-    # once a few blanks took seconds and thirty the rest of the day; the test's time limit is what would tell
+    # A backtracking pattern would take hours on these inputs, so the test would time out.
     assert content_type_fault((b"application/json" + piece * 100)[:254] + b"@") is not None
 
 

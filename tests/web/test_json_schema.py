@@ -1,4 +1,4 @@
-"""Payloads read for a look: exactly, or not at all."""
+"""Tests for exact JSON parsing and schema validation in the sandbox."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The judge beside the event loop: asked, ended when it takes too long, replaced when it is lost."""
+"""Tests for the validator pool: fairness, CPU limits, and the replacement of lost worker processes."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ DEEP = b'{"a":' * 60 + b"1" + b"}" * 60
 
 @pytest.fixture
 async def judge(request: pytest.FixtureRequest) -> AsyncIterator[Judge]:
-    """One that is waited for, so that its processor time ends a question however little of a core it gets."""
+    """Run a pool with long timeouts, so that only the CPU limit ends a request, even on a busy machine."""
     async with pool.judging(replace(PATIENT, **getattr(request, "param", {}))) as made:
         yield made
 
@@ -78,7 +78,7 @@ def _ended_between_questions(kill: signal.Signals) -> None:
                 process: Any = judge._first._process
                 os.kill(process.pid, kill)
                 await process.wait()
-                for _ in range(3):  # what the loop has to say of its pipes
+                for _ in range(3):  # Let the loop process the closed pipes.
                     await asyncio.sleep(0)
             assert await judge.look(TENANT, b"{}", b"1") == []
 
@@ -96,7 +96,7 @@ def _ended_between_questions(kill: signal.Signals) -> None:
 async def test_a_judge_that_was_ended_between_two_questions_is_replaced_whatever_its_pipes_say(
     kill: signal.Signals,
 ) -> None:
-    """On the product's own loop, whose pipes have words of their own for it."""
+    """Production uses uvloop, which raises different errors for closed pipes."""
     await asyncio.to_thread(_ended_between_questions, kill)
 
 
@@ -127,7 +127,7 @@ async def test_a_tenant_that_took_long_is_among_the_others_again_after_so_many_o
     assert asked_first == [False, False, True]
 
 
-@with_limits(long_seconds=-1.0)  # the timer counts in ticks of some milliseconds
+@with_limits(long_seconds=-1.0)  # Negative, because the CPU timer has a resolution of several milliseconds.
 async def test_a_question_that_is_answered_and_takes_long_all_the_same_counts_as_one(judge: Judge) -> None:
     assert await judge.look(OTHER, b"{}", b"1") == []
     assert judge._second._process is None
@@ -165,9 +165,9 @@ async def test_a_turn_that_does_not_come_in_time_is_refused(judge: Judge) -> Non
             await judge.look(TENANT, b"{}", b"1")
 
 
-@with_limits(waiting_seconds=0.1)  # less than the look takes
+@with_limits(waiting_seconds=0.1)  # Shorter than the validation takes.
 async def test_whoever_has_its_turn_is_answered_however_long_the_line_was(judge: Judge) -> None:
-    """Else each of a long line is begun when its time is nearly over, and none is answered any more."""
+    """Otherwise every request in a long queue would start just before its deadline, and none would finish."""
     assert await judge.look(TENANT, BOMB, b"{}") == []
     first = pid_of(judge)
     looking = asyncio.create_task(judge.look(TENANT, BOMB, DEEP))
@@ -204,7 +204,7 @@ async def test_it_ends_with_its_pipe(judge: Judge) -> None:
     assert await judge.look(TENANT, b"{}", b"1") == []
     process: Any = judge._first._process
     process.stdin.close()
-    await eventually(lambda: _is(process.returncode == 0), 30.0, "the judge has ended")
+    await eventually(lambda: _is(process.returncode == 0), 30.0, "the worker has exited")
 
 
 async def _is(holds: bool) -> bool:
@@ -231,7 +231,7 @@ async def test_what_replaces_a_judge_that_took_too_long_was_started_before(judge
         await judge.look("slow", BOMB, DEEP)
     assert await judge.look("quick", b"{}", b"{}") == []
     assert judge._first._process is spare
-    # and there is another one for the next time
+    # A new spare is ready for the next failure.
     assert spare_of(judge).pid != spare.pid
 
 

@@ -1,4 +1,4 @@
-"""Claims about pages and cursors."""
+"""Tests for pages and cursors."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about problem documents and the table of their codes."""
+"""Tests for problem documents and their error codes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about what stands around the applications."""
+"""Tests for path routing and the error middleware."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ async def test_nobody_answers_a_client_that_has_left() -> None:
         return {"type": "http.disconnect"}
 
     async def send(_: object) -> None:
-        raise AssertionError("there is nobody to answer")
+        raise AssertionError("no response may be sent after a disconnect")
 
     await Guard(raising(Disconnected()))({"type": "http", "headers": []}, receive, send)
 

@@ -1,4 +1,4 @@
-"""Claims about turns: tenant by tenant, and none is lost."""
+"""Tests for the lock that serves tenants in round-robin order."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ async def test_whoever_leaves_keeps_nobody_from_a_turn() -> None:
     await asyncio.sleep(0)
     waiting[1].cancel()
     turns.give()
-    # the turn is the first one's by now, which leaves before it has begun
+    # The first waiter now owns the lock, but is canceled before it runs.
     waiting[0].cancel()
     outcomes = await asyncio.gather(*waiting, return_exceptions=True)
     assert [type(outcome) for outcome in outcomes] == [asyncio.CancelledError] * 2 + [type(None)] * 2

@@ -1,4 +1,4 @@
-"""Claims about the sentence that says why an event has not arrived: what a person does is said where it is read."""
+"""Tests for the explanation of why an event has not arrived, with advice for the CLI or the console."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about the steps of a lane, where clocks disagree and where they do not."""
+"""Tests for the steps of a delivery's timeline, with and without clock skew."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.support.receipts import RECEIVED, attempt, delivery, moment, receipt
 
 
 def told(shown: Any, *attempts: Any, now: float = 60.0) -> Sequence[Step]:
-    """The steps that have a mark."""
+    """Return the steps that have a mark."""
     (owed,) = shown["deliveries"]
     return [each for each in steps(shown, owed, attempts, RECEIVED + timedelta(seconds=now)) if each.mark]
 
@@ -22,7 +22,7 @@ def delivered(ms: float) -> Any:
 
 
 def test_an_attempt_runs_from_its_claim_to_its_end() -> None:
-    """The API tells when it was handed to the network, and how long that was behind the claim."""
+    """The API reports when the request was sent and how long after the claim that was."""
     (received, _) = told(receipt(delivery()), attempt(1, 2.0, "success", wait_ms=300.0, total_ms=40.0))
     assert (received.start, received.end) == (1700.0, 2040.0)
 
