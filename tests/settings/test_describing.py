@@ -1,4 +1,4 @@
-"""Claims about how settings are shown."""
+"""Tests for displaying settings."""
 
 from relay.settings import Origin, effective, read, rows
 

@@ -1,4 +1,4 @@
-"""Claims about the forms of settings, each from its text to its value and back."""
+"""Tests for parsing and formatting each type of setting."""
 
 from contextlib import suppress
 from ipaddress import ip_network
@@ -16,7 +16,6 @@ WHOLE = parsers.whole(1, 100)
 
 
 def is_refused(kind: parsers.Kind[Any], text: str) -> bool:
-    """Whether the kind does not take the text."""
     try:
         kind.parse(text)
     except ValueError:
@@ -191,7 +190,7 @@ def test_no_password_shows_whatever_it_is_made_of(password: str) -> None:
 
 
 def test_the_home_of_nobody_is_no_path() -> None:
-    with pytest.raises(ValueError):  # noqa: PT011 - its text is nobody's to read: the setting says what is wanted
+    with pytest.raises(ValueError):  # noqa: PT011 - users never see this message
         parsers.PATH.parse("~nobody-of-that-name/relay")
 
 

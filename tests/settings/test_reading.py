@@ -1,4 +1,4 @@
-"""Claims about reading the environment: what is taken, what is refused, and in which words."""
+"""Tests for loading settings from the environment."""
 
 import re
 from pathlib import Path
@@ -25,7 +25,7 @@ KEY = "A" * 43 + "="
 
 
 def faults(environ: dict[str, str]) -> dict[str, str]:
-    """What is wrong with an environment that has to be refused, by variable."""
+    """Return the error message for each variable of an invalid environment."""
     with pytest.raises(SettingsError) as refused:
         read(environ)
     return {fault.name: fault.detail for fault in refused.value.faults}
@@ -53,7 +53,7 @@ def test_every_fault_is_reported_at_once() -> None:
 
 
 def told(environ: dict[str, str]) -> str:
-    """What is said of an environment, nothing if it is taken."""
+    """Return the error text for an environment, or an empty string if it is valid."""
     try:
         read(environ)
     except SettingsError as fault:
@@ -286,9 +286,9 @@ def test_the_log_format_is_a_closed_choice_in_any_case() -> None:
 def test_settings_cannot_be_changed_after_they_were_read() -> None:
     settings = read({})
     with pytest.raises(AttributeError):
-        settings.workers = 2  # type: ignore[misc]  # that it is refused is the claim
+        settings.workers = 2  # type: ignore[misc] # the assignment is meant to fail
     with pytest.raises(TypeError):
-        settings.origins["RELAY_WORKERS"] = Origin.DEFAULT  # type: ignore[index]  # likewise
+        settings.origins["RELAY_WORKERS"] = Origin.DEFAULT  # type: ignore[index] # meant to fail
 
 
 def test_every_field_is_a_row_of_the_table_under_its_own_name() -> None:
@@ -373,7 +373,7 @@ def test_what_is_no_url_of_a_broker_is_a_fault(url: str) -> None:
     ],
 )
 def test_a_password_that_is_cut_in_two_since_it_was_not_encoded_is_a_fault(name: str, url: str, special: str) -> None:
-    """Its first half reads as a port, its second as what stands behind one."""
+    """The first half of such a password parses as a port, and the second as a path, query or fragment."""
     with pytest.raises(SettingsError) as refused:
         read({name: url.format(special)})
     (fault,) = refused.value.faults
