@@ -1,4 +1,4 @@
-"""Claims about ``docs/operations.md``: it has a section for every alert, and none for any other."""
+"""Tests that `docs/operations.md` has exactly one section for each alert."""
 
 import re
 

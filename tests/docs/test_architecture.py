@@ -1,4 +1,4 @@
-"""The pictures in the architecture page are those of the tables in the code."""
+"""Tests that the architecture page matches the code's state tables and packages."""
 
 from __future__ import annotations
 

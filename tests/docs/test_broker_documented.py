@@ -1,4 +1,4 @@
-"""What the broker's url can say, and what its user must be allowed, is in the page about deployment."""
+"""Tests that the deployment page documents the broker's URL options and required permissions."""
 
 from __future__ import annotations
 

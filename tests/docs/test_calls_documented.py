@@ -1,4 +1,4 @@
-"""Claims about ``docs/http-api.md`` and ``docs/receivers.md``: every call and every answer stands there as it is."""
+"""Tests for the generated parts of `docs/http-api.md` and `docs/receivers.md`."""
 
 from scripts.generate_docs import ANSWERS, CALLS, COMMAND
 from tests.api.description import operations

@@ -1,4 +1,4 @@
-"""Claims about every code block of README and docs: somebody runs it, or it says why nobody can."""
+"""Tests that every code block in the README and docs is either run or gives a reason why it is not."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ LEAST_REASON = 15
 
 
 def _is_claimed(block: Block) -> bool:
-    """Commands are run with their page, documents are read below, pictures are no code."""
+    """Return whether a block needs no further marker. Commands run with their page, and JSON is parsed below."""
     return bool(block.mark or block.part) or block.language in (SHELL, QUERY, "json", PICTURE)
 
 

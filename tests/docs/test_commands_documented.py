@@ -1,4 +1,4 @@
-"""Claims about ``docs/commands.md`` and about the commands' own help."""
+"""Tests for `docs/commands.md` and the commands' help texts."""
 
 import re
 import shlex

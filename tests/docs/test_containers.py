@@ -1,6 +1,6 @@
-"""Claims about ``docker-compose.yml`` and the Dockerfile, made without a container engine.
+"""Static tests for `docker-compose.yml` and the Dockerfile, which need no container engine.
 
-What the files say is compared with what must hold; what their commands do is tried in ``tests/system/test_stack.py``.
+`tests/system/test_stack.py` runs the commands that these files contain.
 """
 
 from __future__ import annotations
@@ -83,7 +83,7 @@ def test_relays_containers_may_write_nowhere_but_in_memory_and_gain_nothing() ->
         assert each["read_only"]
         assert each["cap_drop"] == ["ALL"]
         assert each["security_opt"] == ["no-new-privileges:true"]
-        assert each["tmpfs"] == ["/tmp"]  # noqa: S108 - a folder in a container
+        assert each["tmpfs"] == ["/tmp"]  # noqa: S108 - a directory inside a container
 
 
 def test_a_container_has_longer_to_stop_than_its_process_takes() -> None:

@@ -1,4 +1,4 @@
-"""Claims about ``docs/http-api.md``: every reason of a dead letter is explained, with what to do about it."""
+"""Tests that `docs/http-api.md` explains every dead-letter reason and its remedy."""
 
 import re
 

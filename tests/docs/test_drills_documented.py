@@ -1,4 +1,4 @@
-"""Claims about the table of failures in ``docs/operations.md``, against the drills that try them."""
+"""Tests that the failure table in `docs/operations.md` matches the failure drills."""
 
 from __future__ import annotations
 

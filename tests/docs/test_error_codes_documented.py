@@ -1,4 +1,4 @@
-"""Claims about ``docs/errors.md``: it says what the table of error codes says, of every code."""
+"""Tests that `docs/errors.md` matches the table of error codes."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""Claims about ``docs/verify.md``: every kind of fault, and every field of the answer, stands there."""
+"""Tests that `docs/verify.md` documents every kind of finding and every field of the report."""
 
 from relay.cli.commands.admin.verify import document
 from relay.domain.events.verification import FaultKind, FaultsFound, PartitionAccount, Tally, Verification
@@ -13,6 +13,6 @@ def test_every_field_of_the_answer_is_explained() -> None:
     faults = (FaultsFound(FaultKind.HASH_MISMATCH, 1, ("rcp_1",)),)
     answer = document(Verification(Tally(), (PartitionAccount(6, 1, 1),), faults, 0))
     page = FAULTS.page.read_text()
-    explained = {"partition", "fault"}  # by the words around them
+    explained = {"partition", "fault"}  # The surrounding prose explains these.
     fields = {*answer, *answer["partitions"][0], *answer["faults"][0]} - explained
     assert {field for field in fields if f"`{field}`" not in page} == set()

@@ -1,10 +1,10 @@
-"""Claims about the page of the load test: it shows what was measured, and nothing else."""
+"""Tests that the load test page matches the recorded measurements."""
 
 from relay.tools.loadtest.reports import sweep as sweep_report
 from relay.tools.loadtest.scenarios import sweep
 from scripts.generate_docs import COMMAND, SWEEP, SWEEP_PAGE, SWEEP_RESULT
 
-HOW = f"run `{COMMAND}` and commit what it writes; `make load-test` measures anew"
+HOW = f"run `{COMMAND}` and commit the result; `make load-test` repeats the measurement"
 
 
 def test_the_tables_are_made_from_the_result_beside_them() -> None:

@@ -1,4 +1,4 @@
-"""Claims about the locks: whatever Python of those that are supported installs them, it gets all that it needs."""
+"""Tests that the lock files are complete for every supported Python version."""
 
 from __future__ import annotations
 
@@ -22,16 +22,16 @@ NEWEST = max(
     key=lambda version: int(version.partition(".")[2]),
 )
 PYTHONS = [OLDEST, "3.11.2", f"{NEWEST}.99"]
-"""The oldest, Debian 12's own, and the newest."""
+"""The oldest supported version, the version in Debian 12, and the newest."""
 
 
 def _locked(name: str) -> dict[str, str]:
-    """The versions of what a lock names."""
+    """Return the pinned version of each package in a lock file."""
     return {canonicalize_name(each): version for each, version in MADE_BY.findall((ROOT / name).read_text())}
 
 
 def _wanted(requirements: list[str], python: str, extras: set[str]) -> list[Requirement]:
-    """Those of the requirements that hold for that Python on Linux."""
+    """Return the requirements that apply to this Python version on Linux."""
     where = {
         "python_version": ".".join(python.split(".")[:2]),
         "python_full_version": python,
@@ -48,14 +48,14 @@ def _wanted(requirements: list[str], python: str, extras: set[str]) -> list[Requ
 
 
 def _missing(locked: dict[str, str], python: str, extras: set[str]) -> list[str]:
-    """What is asked for and not locked, or locked in a version that is not asked for, as lines."""
+    """Return a message for each requirement that the lock file omits or pins to an incompatible version."""
     own = [*PROJECT["dependencies"], *(each for extra in extras for each in PROJECT["optional-dependencies"][extra])]
     open_, seen, missing = [("relay", each) for each in _wanted(own, python, {""})], set(), []
     while open_:
         by, asked = open_.pop()
         name, wanted = canonicalize_name(asked.name), frozenset(asked.extras) | {""}
         if not asked.specifier.contains(locked.get(name, "0"), prereleases=True) or name not in locked:
-            missing.append(f"{by} on Python {python} asks for {asked}, and the lock has {name} {locked.get(name)}")
+            missing.append(f"{by} on Python {python} requires {asked}, but the lock has {name} {locked.get(name)}")
         elif (name, wanted) not in seen:
             seen.add((name, wanted))
             needs = distribution(name).requires or []
@@ -78,7 +78,7 @@ def test_what_is_locked_runs_on_each_supported_python(python: str) -> None:
 
 
 def test_a_distribution_that_the_lock_lacks_on_debians_python_alone_would_be_seen() -> None:
-    """redis asks for async-timeout before Python 3.11.3, which no later one sees."""
+    """redis requires async-timeout only before Python 3.11.3."""
     locked = _locked("requirements.lock")
     del locked["async-timeout"]
     seen = {

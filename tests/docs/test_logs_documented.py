@@ -1,4 +1,4 @@
-"""Claims about ``docs/logs.md`` and the glossary that it is made from: they have every word that a line can have."""
+"""Tests that `docs/logs.md` and the log definitions cover every event and field that Relay logs."""
 
 import ast
 import re
@@ -30,7 +30,7 @@ def syntax_trees():
 
 
 def told_in_place() -> Iterator[tuple[str, ast.Call]]:
-    """Yield each call of a logger in the package, with where it stands."""
+    """Yield each logger call in the package, with its location."""
     for module, tree in syntax_trees().items():
         for node in ast.walk(tree):
             if (
@@ -44,7 +44,7 @@ def told_in_place() -> Iterator[tuple[str, ast.Call]]:
 
 
 def field_names() -> Iterator[str]:
-    """Yield the keys of each literal that becomes a line's fields: `{"fields": {...}}`, or a name for one."""
+    """Yield the keys of each dict literal that is logged as `{"fields": ...}`, directly or through a variable."""
     for tree in syntax_trees().values():
         for function in ast.walk(tree):
             if not isinstance(function, ast.FunctionDef | ast.AsyncFunctionDef):

@@ -1,4 +1,4 @@
-"""Claims about ``docs/metrics.md``: it says what the table of metrics says, of every metric."""
+"""Tests that `docs/metrics.md` matches the metric definitions."""
 
 import re
 

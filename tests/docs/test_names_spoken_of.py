@@ -1,6 +1,6 @@
-"""Claims about the names that README, docs and the files of ``ops/`` speak of: there is such a setting, such a command.
+"""Tests that every setting and command mentioned in the README, the docs and `ops/` exists.
 
-The changelog is left out: it tells of names that there were, and of misspelt ones.
+The changelog is excluded, because it mentions removed and misspelled names.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from tests.docs.tree import ROOT, project_files
 
 SETTINGS = {row.name for row in rows()} | {f"{row.name}_FILE" for row in rows() if row.kind.secret}
 OTHERS = {"RELAY_PORT", "RELAY_SERVICE_HOST", "RELAY_SERVICE_PORT"}
-"""What Kubernetes sets."""
+"""Variables that Kubernetes sets."""
 
 COMMANDS = {path.split()[1] for path, *_ in ((ctx.command_path, command) for ctx, command in commands())}
 SUBCOMMANDS = {ctx.command_path for ctx, _ in commands()}
@@ -22,7 +22,7 @@ GROUPS = {path.rpartition(" ")[0] for path in SUBCOMMANDS if path.count(" ") == 
 
 
 def _texts() -> Iterator[tuple[str, str]]:
-    """What people read or install, decisions included."""
+    """Yield the name and text of every document and deployment file, including decision records."""
     for path in project_files():
         name = str(path.relative_to(ROOT))
         if name != "CHANGELOG.md" and (path.suffix in (".md", ".service", ".yml") or name == "Dockerfile"):

@@ -1,4 +1,4 @@
-"""Claims about the files of this project as such: what they may not mention, and what must resolve."""
+"""Tests for the repository's files: forbidden content, lock files, links and packaging."""
 
 import re
 import tomllib
@@ -23,7 +23,7 @@ def _anchor(heading: str) -> str:
 
 
 def _broken_links(document: Path) -> list[str]:
-    """Return the links that lead to no file or no heading of this project; urls are not followed."""
+    """Return the links to missing files or headings. External URLs are not checked."""
     broken = []
     for target in LINK.findall(FENCE.sub("", document.read_text())):
         if re.match(r"[a-z][a-z+.-]*:", target):

@@ -1,7 +1,7 @@
-"""Claims about the receivers that README.md and docs/receivers.md show: each takes what Relay signs, once, and no more.
+"""Tests that the documented receivers accept only Relay's signatures and process each delivery once.
 
-A snippet is taken from its page, and given to its language with a few lines behind it that hand it requests. Those bear
-the signatures that Relay's own code makes. docs/credentials.md shows how a sender signs.
+Each snippet is extracted from its page and run with a small harness that feeds it requests signed by Relay's own code.
+The sender snippet in docs/credentials.md is tested too.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ from tests.support.pages import all_blocks, block
 
 HARNESSES = Path(__file__).parents[1] / "support" / "receiving" / "snippets"
 RUN_SECONDS = 270.0
-"""Go compiles its own library first, where nobody has."""
+"""Long enough for Go to compile its standard library on first use."""
 
 OURS, NEWER, OTHERS = (f"whsec_{base64.b64encode(bytes([n]) * 32).decode()}" for n in range(3))
 BODY = b'{"type": "order.paid", "caf\xe9": "\x00"}'
@@ -43,7 +43,7 @@ BODY = b'{"type": "order.paid", "caf\xe9": "\x00"}'
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """What comes in, and the answer that it should get."""
+    """A request and the status that the receiver should return."""
 
     headers: dict[str, str]
     body: bytes
@@ -51,7 +51,7 @@ class Request:
 
 
 def signed(*secrets: str, status: int, age: int = 0, body: bytes = BODY, delivery: UUID | None = None) -> Request:
-    """A delivery as Relay makes it, `age` seconds ago."""
+    """Build a delivery that Relay signed `age` seconds ago."""
     signer = prepare(SignatureProfile.RELAY, tuple(map(Secret, secrets)))
     delivery = delivery or uuid4()
     headers = dict(signer.headers(int(time.time()) - age, delivery, "order.paid", body))
@@ -63,7 +63,7 @@ def _named(delivery: UUID) -> dict[str, str]:
 
 
 def requests() -> list[Request]:
-    """Good ones, then all that has to be refused."""
+    """Return valid requests, followed by requests that must be rejected."""
     delivery = uuid4()
     good = signed(OURS, status=204, delivery=delivery)
     signature = good.headers["relay-signature"]
@@ -79,10 +79,10 @@ def requests() -> list[Request]:
     ]
     return [
         good,
-        good,  # a duplicate
-        signed(OURS, status=204, delivery=delivery, age=2),  # a retry of it, signed anew
-        signed(NEWER, OURS, status=204),  # a rotation, seen from the older secret
-        signed(OURS, NEWER, status=204),  # and from the newer one
+        good,  # A duplicate.
+        signed(OURS, status=204, delivery=delivery, age=2),  # A retry with a new signature.
+        signed(NEWER, OURS, status=204),  # A rotation, where the receiver has the older secret.
+        signed(OURS, NEWER, status=204),  # A rotation, where the receiver has the newer secret.
         signed(OURS, status=204, body=b""),
         signed(OURS, status=204, age=290),
         signed(OURS, status=401, age=310),
@@ -93,7 +93,7 @@ def requests() -> list[Request]:
 
 
 def works_of(asked: list[Request]) -> list[int]:
-    """How often the work is done, after each request: once for each delivery that is let in."""
+    """Return the expected count of processed deliveries after each request."""
     seen: set[str] = set()
     counts = []
     for each in asked:
@@ -104,7 +104,6 @@ def works_of(asked: list[Request]) -> list[int]:
 
 
 def python(source: Path) -> list[str]:
-    """This Python."""
     return [sys.executable, str(source)]
 
 
@@ -113,11 +112,11 @@ def node(source: Path) -> list[str]:
 
 
 GO_FOLDER = "/usr/local/go/bin"
-"""Where Go's own installation puts it, whatever the PATH."""
+"""Go's default install location, which may not be on the PATH."""
 
 
 def go(source: Path) -> list[str]:
-    """A program that is built first, where Go is installed: unlike the others, no small package brings it."""
+    """Build the Go receiver and return its command. Skip if Go is missing, because it is too large to download."""
     found = shutil.which("go") or shutil.which("go", path=GO_FOLDER)
     if found is None:
         pytest.skip("Go is not installed on this machine")
@@ -130,12 +129,12 @@ def go(source: Path) -> list[str]:
 
 
 def php(source: Path) -> list[str]:
-    """The machine's PHP, or that of Debian's package."""
+    """Return a command that uses the system's PHP or the downloaded Debian package."""
     return [*_command(tools.find_program("php", "usr/bin/php[0-9]*")), "-n", str(source)]
 
 
 def ruby(source: Path) -> list[str]:
-    """The machine's Ruby, or that of Debian's package."""
+    """Return a command that uses the system's Ruby or the downloaded Debian package."""
     if found := shutil.which("ruby"):
         return [found, str(source)]
     root = tools.downloaded("debian")
@@ -196,9 +195,9 @@ def test_every_receiver_that_is_shown_is_tried() -> None:
 
 @pytest.fixture
 def receiver() -> Iterator[str]:
-    """Where README's receiver listens, with the secret `OURS`."""
+    """Serve the README's receiver with `SECRET`, and yield its URL."""
     names: dict[str, Any] = {"work": len}
-    exec(block("README.md", "def receive").text.replace("whsec_…", OURS), names)  # noqa: S102 - a block of our own page
+    exec(block("README.md", "def receive").text.replace("whsec_…", OURS), names)  # noqa: S102 - our own docs
 
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
@@ -206,8 +205,8 @@ def receiver() -> Iterator[str]:
             self.send_response(names["receive"](dict(self.headers), body))
             self.end_headers()
 
-        def log_message(self, format: str, *args: object) -> None:  # noqa: A002 - the library's name
-            """Nothing: what it says belongs to no test."""
+        def log_message(self, format: str, *args: object) -> None:  # noqa: A002 - the name comes from the base class
+            """Suppress request logging."""
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         thread = Thread(target=server.serve_forever)
@@ -238,16 +237,16 @@ def test_the_libraries_verify_by_the_lines_that_are_shown() -> None:
             headers = dict(prepare(profile, (Secret(OURS),)).headers(int(time.time()), delivery, "order.paid", body))
             names = {**known, "secret": secret, "body": body, "headers": headers}
             try:
-                exec(line, names)  # noqa: S102 - a line of our own page
+                exec(line, names)  # noqa: S102 - code from our own docs
                 verified = True
-            except Exception:  # noqa: BLE001 - each library has its own
+            except Exception:  # noqa: BLE001 - each library raises its own exception type
                 verified = False
             assert verified == (secret == OURS), line
 
 
 def test_a_sender_signs_as_relay_does() -> None:
     names: dict[str, object] = {}
-    exec(block("docs/credentials.md", "def signed").text, names)  # noqa: S102 - a block of our own page
-    made = names["signed"]("billing", OURS, BODY)  # type: ignore[operator] # what exec has made has no type
+    exec(block("docs/credentials.md", "def signed").text, names)  # noqa: S102 - code from our own docs
+    made = names["signed"]("billing", OURS, BODY)  # type: ignore[operator] # names defined by exec are untyped
     ours = prepare(SignatureProfile.RELAY, (Secret(OURS),)).headers(int(made["Relay-Timestamp"]), uuid4(), "", BODY)
     assert made == {"Relay-Source": "billing", **dict(ours)}

@@ -1,4 +1,4 @@
-"""Claims about the table of retries in ``docs/receivers.md``."""
+"""Tests for the retry table in `docs/receivers.md`."""
 
 from scripts.generate_docs import COMMAND, SCHEDULES
 

@@ -1,4 +1,4 @@
-"""Claims about ``docs/sending.md``: every refusal, bound and error class stands there as it is in the code."""
+"""Tests that `docs/sending.md` matches the code's rejection reasons, limits and error classes."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""Claims about ``docs/settings.md``: it says what the table of settings says, of every setting."""
+"""Tests that `docs/settings.md` matches the setting definitions."""
 
 import re
 
@@ -20,7 +20,7 @@ def test_every_setting_is_explained_in_a_sentence() -> None:
 
 
 def test_every_setting_is_read() -> None:
-    """Whether the rooms above settings read a setting; those of retries and of the breaker are read together."""
+    """Code outside `relay.settings` must read each setting. Retry and circuit breaker settings are read as groups."""
     texts = [path.read_text(encoding="utf-8") for path in SOURCE.rglob("*.py") if path.parent != SOURCE / "settings"]
     read = set(re.findall(r"\bsettings\.(\w+)", " ".join(texts)))
     for together, prefix in (("retry", "retry_"), ("breaker_policy", "breaker")):

@@ -1,4 +1,4 @@
-"""Claims about every module of the package that the linters do not make."""
+"""Tests for source conventions that the linters do not check."""
 
 import re
 from collections.abc import Iterator
@@ -7,7 +7,7 @@ from pathlib import Path
 from tests.docs.tree import ROOT, SOURCE, modules, project_files
 
 NAMES_THAT_SAY_NOTHING = {"utils", "util", "helpers", "helper", "common", "base", "manager", "misc"}
-# A directive, then the rest of its line: the reason has to stand there or in a comment on the line before.
+# Match a directive and the rest of its line. The reason must be there or in a comment on the previous line.
 DIRECTIVE = re.compile(
     r"#\s*(?:noqa(?::\s*[A-Z]+\d+(?:\s*,\s*[A-Z]+\d+)*)?"
     r"|type:\s*ignore(?:\[[\w, -]+\])?"

@@ -1,4 +1,4 @@
-"""Claims about the units in ``ops/systemd``: systemd takes them, they are shut tight, and they leave time to stop."""
+"""Tests that the units in `ops/systemd` are valid, hardened, and leave enough time for shutdown."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.support.units import COMMAND, FOLDER, NAMES, command, environment, un
 PAGE = "docs/deployment.md"
 ASK_SECONDS = 30.0
 EXPOSURE_IN_TENTHS = 15
-"""Of 100; systemd calls everything up to 20 safe."""
+"""The maximum exposure score, out of 100. systemd rates scores up to 20 as safe."""
 
 each_unit = pytest.mark.parametrize("name", NAMES)
 

@@ -1,4 +1,4 @@
-"""The files that belong to the project, found without a version control program."""
+"""List the project's files without calling Git."""
 
 from collections.abc import Iterator
 from fnmatch import fnmatch
@@ -7,7 +7,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 SOURCE = ROOT / "src" / "relay"
-NOT_OURS = (".git", *(ROOT / ".gitignore").read_text().split())  # its patterns are plain names on purpose
+NOT_OURS = (".git", *(ROOT / ".gitignore").read_text().split())  # Its patterns are deliberately plain names.
 
 
 def _ignored(name: str) -> bool:
@@ -26,7 +26,7 @@ def _walk(folder: Path) -> Iterator[Path]:
 
 @cache
 def project_files() -> tuple[Path, ...]:
-    """Return every file of the project, in order, without what ``.gitignore`` leaves out."""
+    """Return every project file that `.gitignore` does not exclude, in sorted order."""
     return tuple(_walk(ROOT))
 
 
