@@ -1,6 +1,6 @@
-"""Lanes and deliveries by the hundred thousand, in seconds: for plans and costs, which depend on size.
+"""Generate large numbers of endpoints and deliveries quickly, for tests of query plans and costs.
 
-Owns the shapes of those rows. They are what the append would have written, made inside the database.
+The rows are created inside the database and match those that an append would write.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ with secret as (
 select m.id from made m order by m.id
 """
 
-# One event per row, received so many microseconds after the other and due in that order; `lane` counts from 1.
+# One event per row, evenly spaced and due in that order. `lane` is the endpoint's index, starting at 1.
 _EVENTS = """
 create temporary table bulk_events on commit drop as
 select n, (lpad(to_hex(floor(extract(epoch from e.due_at) * 1000)::bigint), 12, '0') || '7000'
@@ -60,7 +60,7 @@ join unnest($1::uuid[]) with ordinality as l (id, place) on l.place = b.lane
 
 
 async def add_lanes(connection: Connection, number: int, *, max_in_flight: int = 5_000) -> list[UUID]:
-    """So many endpoints, in the order of their lanes."""
+    """Create endpoints and return their ids in claim order."""
     rows: list[Any] = await connection.fetch(_LANES, number, max_in_flight)
     return [row["id"] for row in rows]
 
@@ -75,9 +75,10 @@ async def owe(
     since: timedelta = timedelta(hours=1),
     apart: timedelta = timedelta(milliseconds=1),
 ) -> None:
-    """Append so many events, one delivery each, lanes in turn; the last lane has the oldest share of them.
+    """Append `rows` events with one delivery each, assigned to the endpoints in turn.
 
-    They are due since then, one so long after the other.
+    The oldest `last_endpoint_share` of them go to the last endpoint. The first was due `since` ago, and the rest follow
+    `spacing` apart.
     """
     async with connection.transaction():
         await connection.execute(_EVENTS, rows, len(lanes), last_lanes_share, since, apart, timeout=_LIMIT_SECONDS)
@@ -88,6 +89,6 @@ async def owe(
 
 
 async def analyze(connection: Connection) -> None:
-    """Let the planner know what was added."""
+    """Update the planner's statistics."""
     for table in ("deliveries", "journal", "receipts", "endpoints", "endpoint_state", "delivery_attempts"):
         await connection.execute(f"vacuum (analyze) {table}", timeout=_LIMIT_SECONDS)

@@ -1,4 +1,4 @@
-"""Fixtures of the store's tests."""
+"""Fixtures for the store's tests."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _numbers = count(1)
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
 async def module_database(shared_dsn: str) -> AsyncIterator[tuple[Database, dict[str, str]]]:
-    """A pool on the module's database, and the rows that the migrations put there."""
+    """Yield a pool for the module's database and the rows that the migrations inserted."""
     pool = await Database.connect(shared_dsn, name="relay-tests", size=8)
     yield pool, await read_rows(pool)
     await pool.close()
@@ -37,19 +37,18 @@ async def reused_database(module_database: tuple[Database, dict[str, str]]) -> A
 
 @pytest.fixture
 def world(request: pytest.FixtureRequest) -> World:
-    """A migrated database and everything that the store does with it. See `reuse.py` for the choice of database."""
+    """Return a harness for a migrated database. See `reuse.py` for how the database is chosen."""
     return World.over(request.getfixturevalue("reused_database" if reuses_database(request.node) else "database"))
 
 
 @pytest.fixture
 def health(world: World) -> Health:
-    """What processes tell each other by that database."""
     return Health(world.database)
 
 
 @pytest.fixture
 async def other(database_dsn: str) -> AsyncIterator[Health]:
-    """The same as another process sees it."""
+    """Yield a health store with its own pool, as another process would have."""
     database = await Database.connect(database_dsn, name="other", size=2)
     yield Health(database)
     await database.close()
@@ -57,7 +56,7 @@ async def other(database_dsn: str) -> AsyncIterator[Health]:
 
 @pytest.fixture
 async def shared_world(shared_dsn: str) -> AsyncIterator[World]:
-    """The same over the module's database, for tests that change nothing."""
+    """Yield a harness for the module's shared database, for read-only tests."""
     pool = await Database.connect(shared_dsn, name="relay-tests", size=1)
     yield World.over(pool)
     await pool.close()
@@ -65,7 +64,7 @@ async def shared_world(shared_dsn: str) -> AsyncIterator[World]:
 
 @pytest.fixture
 async def empty_dsn(database_server: Server) -> AsyncIterator[str]:
-    """The address of a database without any table."""
+    """Yield the DSN of a database with no tables."""
     name = f"relay_empty_{os.getpid()}_{next(_numbers)}"
     await database_server.run(f"create database {name}")
     yield database_server.dsn(name)
@@ -74,7 +73,7 @@ async def empty_dsn(database_server: Server) -> AsyncIterator[str]:
 
 @pytest.fixture
 async def empty(empty_dsn: str) -> AsyncIterator[Database]:
-    """A pool of connections to a database without any table."""
+    """Yield a pool for a database with no tables."""
     pool = await Database.connect(empty_dsn, name="relay-tests", size=4)
     yield pool
     await pool.close()
@@ -82,6 +81,6 @@ async def empty(empty_dsn: str) -> AsyncIterator[Database]:
 
 @pytest.fixture
 async def still(database: Database) -> AsyncIterator[World]:
-    """A world whose clock stands still, for claims about seconds: inside one transaction `now()` does not move."""
+    """Yield a harness whose clock is frozen: it runs in one transaction, so `now()` does not advance."""
     async with database.kept_connection() as connection, connection.transaction():
         yield World.over(only(connection))

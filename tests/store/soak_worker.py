@@ -1,7 +1,7 @@
-"""One process of the soak: appends, or claims and records, until it is told to stop.
+"""A worker process for the soak test, which either appends events or claims and records deliveries.
 
-Owns nothing but its loop; `test_soak` starts several of them and counts what came of it. Run as
-`python -m tests.store.soak_worker ROLE DSN SECONDS`; prints how many events it appended, or attempts it recorded.
+Run it as `python -m tests.store.soak_worker ROLE DSN SECONDS`. It prints the number of events appended or attempts
+recorded.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ from tests.store.world import World, attempt, event, named
 TENANTS = {"acct_default": 6, "acct_b": 0, "acct_c": 15}
 SHARED_KEYS = 500
 MOST_OWED = 5_000
-"""Appenders wait while more than this is owed, so that the end does not consist of draining."""
+"""Appenders pause above this backlog, so that the final drain stays short."""
 
 
 async def append(world: World, seconds: float) -> int:
-    """Append groups over all tenants with fan-outs from 0 to 5; some keys are used by every appender."""
+    """Append groups for all tenants with fan-outs from 0 to 5. Some keys are shared by all appenders."""
     snapshot = await world.endpoints.snapshot()
     rules = snapshot.rules.rules
     lanes = {tenant: [rule.endpoint_id for rule in rules if rule.tenant == tenant] for tenant in TENANTS}
@@ -51,9 +51,9 @@ async def append(world: World, seconds: float) -> int:
 
 
 async def deliver(world: World, claims: Database, seconds: float) -> int:
-    """Claim and record in batches of any order: mostly acks, some retries and hand-backs, some leases left to lapse.
+    """Claim and record shuffled batches: mostly acks, with some retries, releases and expired leases.
 
-    Goes on after its time until nothing is owed.
+    After the time is up, continue until the backlog is empty.
     """
     health = Health(world.database)
     ends_at, recorded, after = time.monotonic() + seconds, 0, FIRST_LANE
@@ -79,14 +79,13 @@ async def deliver(world: World, claims: Database, seconds: float) -> int:
 
 
 async def main(role: str, dsn: str, seconds: float) -> None:
-    """Play the role and print the count."""
     database = await Database.connect(dsn, name=f"soak-{role}", size=2)
     claims = await Database.connect(dsn, name=f"soak-{role}", size=1, commits=Commits.LAZY)
     world = World.over(database)
     count = await (append(world, seconds) if role == "append" else deliver(world, claims, seconds))
     await claims.close()
     await database.close()
-    print(count, flush=True)  # noqa: T201 # read by the test
+    print(count, flush=True)  # noqa: T201 - the test reads this
 
 
 if __name__ == "__main__":

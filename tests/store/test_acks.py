@@ -1,4 +1,4 @@
-"""Explicit acks: whenever they come they count once, and of all that ack a receipt one closes it."""
+"""Explicit acks count once, whenever they arrive, and exactly one ack closes a receipt."""
 
 from __future__ import annotations
 
@@ -26,18 +26,16 @@ GENERATIONS = 12
 
 @pytest.fixture
 def acks(world: World) -> Acks:
-    """The acks of the test's database."""
     return Acks(world.database)
 
 
 async def ack(acks: Acks, receipt: UUID, delivery: UUID | None = None, consumer: str | None = None) -> Ack | None:
-    """Take one ack."""
     (taken,) = await acks.acknowledge([AckWanted(TENANT, receipt, delivery, consumer)])
     return taken
 
 
 async def received(world: World) -> ClaimedDelivery:
-    """The one delivery of an event, received and not acked."""
+    """Create a delivery that was received but not acked."""
     await world.owe(1, await world.add_endpoint())
     claimed = await world.claim_one()
     await world.record(attempt(claimed, DeliveryMove.RECEIVE))
@@ -45,20 +43,20 @@ async def received(world: World) -> ClaimedDelivery:
 
 
 async def held(world: World) -> ClaimedDelivery:
-    """The one delivery of an event while it is being sent."""
+    """Create a delivery that is being sent."""
     await world.owe(1, await world.add_endpoint())
     return await world.claim_one()
 
 
 async def retried(world: World) -> ClaimedDelivery:
-    """The one delivery of an event before its next try."""
+    """Create a delivery that is waiting for a retry."""
     claimed = await held(world)
     await world.record(attempt(claimed, DeliveryMove.RETRY, delay=60.0))
     return claimed
 
 
 async def buried(world: World) -> ClaimedDelivery:
-    """The one delivery of an event as a dead letter."""
+    """Create a dead letter."""
     claimed = await held(world)
     await world.record(attempt(claimed, DeliveryMove.BURY, dead=DeadReason.EXHAUSTED))
     return claimed
@@ -172,7 +170,7 @@ async def test_no_outcome_takes_an_ack_back(world: World, acks: Acks, move: Deli
 
 
 async def test_a_probe_whose_delivery_was_acked_meanwhile_opens_its_lane(world: World, acks: Acks) -> None:
-    """A lane learns from the answer, whoever has moved the delivery."""
+    """The response updates the circuit breaker even though the ack already completed the delivery."""
     await world.owe(1, await world.add_endpoint())
     await world.sql("update endpoint_state set breaker = 'open', trips = 1, cooldown_until = now()")
     probe = await world.claim_one()
@@ -200,16 +198,15 @@ async def test_an_ack_of_what_was_given_up_makes_the_receipt_whole(world: World,
 
 
 BURIALS = [reason for reason in DeadReason if reason is not DeadReason.NO_ROUTE]
-"""Whatever a delivery can be dead for; what matched no rule has none."""
+"""Every reason why a delivery can be dead. An unrouted event has no deliveries."""
 
 
 @pytest.mark.parametrize("reason", BURIALS)
-@pytest.mark.parametrize("given_up", [False, True], ids=["kept", "given up"])
-@pytest.mark.parametrize("again", [False, True], ids=["acked", "sent again"])
+@pytest.mark.parametrize("given_up", [False, True], ids=["kept", "discarded"])
+@pytest.mark.parametrize("again", [False, True], ids=["acked", "re-driven"])
 async def test_a_dead_letter_that_was_acked_is_accounted_for(
     world: World, acks: Acks, reason: DeadReason, given_up: bool, again: bool
 ) -> None:
-    """Whatever it was dead for, given up or not, and also where it is sent again afterwards."""
     claimed = await held(world)
     await world.record(attempt(claimed, DeliveryMove.BURY, dead=reason))
     if given_up:
@@ -272,7 +269,7 @@ async def test_a_hundred_acks_at_once_close_a_receipt_once_and_at_the_last(world
 
 
 async def test_acks_and_answers_of_one_receipt_at_once_close_it_once_and_at_the_last(world: World, acks: Acks) -> None:
-    """Half of the endpoints ack by their answer, recorded in batches, and half by a call."""
+    """Half of the endpoints ack in their responses, recorded in batches. The other half call the API."""
     (receipt,) = await world.owe(1, *await world.add_endpoints(200))
     claimed: list[ClaimedDelivery] = []
     while found := (await world.claim()).deliveries:
@@ -312,7 +309,7 @@ async def test_what_is_inside_its_deadline_is_left_alone(world: World, acks: Ack
 
 
 async def test_only_what_was_received_and_not_acked_is_sent_again(world: World, acks: Acks) -> None:
-    """Of one event: acked, dead, void, retried, under a lease, and one that is overdue."""
+    """The event has six deliveries: acked, dead, void, retrying, leased and overdue."""
     (receipt,) = await world.owe(1, *await world.add_endpoints(6))
     acked, dead, void, later, _held, late = (await world.claim()).deliveries
     await world.record(
@@ -356,7 +353,7 @@ async def test_after_twelve_generations_without_an_ack_it_is_a_dead_letter(world
 
 
 async def test_a_re_drive_by_a_person_begins_the_twelve_generations_anew(world: World, acks: Acks) -> None:
-    """However many there were, of which kind, and in which state it was: received, acked or dead."""
+    """The limit resets whether the delivery was received, acked or dead."""
     claimed = await received(world)
     for state in (None, DeliveryMove.ACK, DeliveryMove.BURY, None):
         for _ in range(GENERATIONS - 1):
@@ -379,7 +376,6 @@ async def test_a_re_drive_by_a_person_begins_the_twelve_generations_anew(world: 
 
 
 async def test_re_drives_by_persons_alone_exhaust_nothing(world: World, acks: Acks) -> None:
-    """Fourteen by hand, and then the first missing ack."""
     claimed = await received(world)
     for _ in range(GENERATIONS + 2):
         await perform(world, lambda change: change.delivery(claimed.id))
@@ -388,12 +384,11 @@ async def test_re_drives_by_persons_alone_exhaust_nothing(world: World, acks: Ac
 
 
 async def receive_again(world: World) -> None:
-    """Its endpoint receives once more what is due."""
     await world.record(attempt(await world.claim_one(), DeliveryMove.RECEIVE))
 
 
 async def overdue(world: World, acks: Acks) -> Reconciled:
-    """A round of the reconciler an hour later."""
+    """Run the reconciler as if an hour had passed."""
     await world.sql("update deliveries set received_at = now() - interval '1 hour' where received_at is not null")
     return await acks.reconcile(batch=10, deadline_seconds=300.0, most_generations=GENERATIONS)
 

@@ -1,4 +1,4 @@
-"""An address that names several servers: which one is taken, and that none is in the way of the others."""
+"""Connecting with a DSN that lists several hosts."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ DEADLINE = 30.0
 
 @pytest.fixture
 def silent() -> Iterator[str]:
-    """The folder of a server that takes connections and says nothing, as one that hangs does."""
+    """Yield the socket directory of a server that accepts connections and never responds."""
     with tempfile.TemporaryDirectory(prefix="silent-") as folder, socket.socket(socket.AF_UNIX) as listening:
         listening.bind(f"{folder}/.s.PGSQL.5432")
         listening.listen()
@@ -31,7 +31,7 @@ def silent() -> Iterator[str]:
 
 
 def among(dsn: str, *hosts: str) -> str:
-    """The same address, with these hosts before or after its own, which is written as `-`."""
+    """Return the DSN with this list of hosts, in which `-` stands for its original host."""
     parts = urlsplit(dsn)
     (own,) = parse_qs(parts.query)["host"]
     return urlunsplit(
@@ -119,10 +119,10 @@ async def test_none_of_several_is_taken_if_none_writes(cluster: Cluster, cluster
 
 
 async def test_a_connection_to_a_machine_that_is_gone_fails_by_itself(shared_dsn: str) -> None:
-    """Within 25 seconds, whatever is waited for on it; by the systems' defaults it would be two hours."""
+    """TCP keepalive detects the failure within 25 seconds. With system defaults it would take two hours."""
     async with Link(shared_dsn) as link:
         connection = await connect(link.dsn)
-        there = connection._transport.get_extra_info("socket")  # type: ignore[attr-defined] # as in the room itself
+        there = connection._transport.get_extra_info("socket")  # type: ignore[attr-defined] # asyncpg has no public accessor.
         assert there.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE) == 1
         options = (socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL, socket.TCP_KEEPCNT, socket.TCP_USER_TIMEOUT)
         assert [there.getsockopt(socket.IPPROTO_TCP, option) for option in options] == [10, 5, 3, 25_000]

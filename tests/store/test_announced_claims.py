@@ -1,4 +1,4 @@
-"""The claim by ids: of what was announced it takes what a claim of everything would, and no other delivery."""
+"""A claim by ids follows the same rules as a full claim, but takes only announced deliveries."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ pytestmark = reuse_database
 
 
 async def pending(world: World, *lanes: UUID) -> list[UUID]:
-    """What is pending for these lanes, first due first."""
+    """Return the pending deliveries of these endpoints, earliest due first."""
     rows = await world.sql(
         "select id from deliveries where status = 'pending' and endpoint_id = any ($1) order by due_at, id", lanes
     )
@@ -28,7 +28,7 @@ async def pending(world: World, *lanes: UUID) -> list[UUID]:
 
 
 async def taken(world: World, announced: list[UUID], **how: Any) -> set[UUID]:
-    """The deliveries that one claim of these took."""
+    """Claim the announced deliveries and return the ids that were claimed."""
     return {each.id for each in (await world.claim(announced=announced, **how)).deliveries}
 
 
@@ -45,7 +45,7 @@ async def test_an_announcement_of_nothing_claims_nothing(world: World) -> None:
 
 
 async def test_what_is_announced_twice_is_claimed_once(world: World) -> None:
-    """Double-fed ids do not send twice, since the claim is PostgreSQL's."""
+    """PostgreSQL arbitrates the claim, so duplicate ids do not cause duplicate sends."""
     (lane,) = await world.add_endpoints(1)
     await world.owe(3, lane)
     announced = await pending(world, lane)
@@ -63,7 +63,7 @@ async def test_a_lost_claim_is_not_left_over(world: World) -> None:
 
 
 async def test_a_delayed_delivery_is_not_claimed_because_it_was_announced(world: World) -> None:
-    """Whatever a broker still holds of it, what is delayed waits in PostgreSQL."""
+    """A delayed delivery waits in PostgreSQL even if the broker still holds an entry for it."""
     (lane,) = await world.add_endpoints(1)
     await world.owe(1, lane)
     announced = await pending(world, lane)
@@ -91,7 +91,7 @@ async def test_tokens_are_paid_for_what_was_announced_and_the_rest_is_left_over(
 
 
 async def test_what_was_announced_of_lanes_that_were_not_reached_is_left_over(world: World) -> None:
-    """A claim visits sixty-four open lanes, and a batch may be full before the last one of them."""
+    """A claim visits at most 64 open endpoints, and its batch may fill up before that."""
     lanes = await world.add_endpoints(70)
     await world.owe(1, *lanes)
     announced = await pending(world, *lanes)
@@ -156,7 +156,7 @@ async def test_what_somebody_else_has_locked_is_left_over(world: World, database
 
 
 async def test_claims_by_ids_do_not_make_narrow_ones_miss_what_lies_before(world: World) -> None:
-    """The rows that were announced lie behind one that was not; where narrow claims begin must stay before that."""
+    """The announced row is due after an unannounced one. Narrow claims must still start before the unannounced one."""
     (lane,) = await world.add_endpoints(1)
     await world.owe(2, lane)
     first, second = await pending(world, lane)
@@ -168,7 +168,6 @@ async def test_claims_by_ids_do_not_make_narrow_ones_miss_what_lies_before(world
 
 @own_database
 async def test_a_claim_of_what_was_announced_looks_at_nothing_else(world: World) -> None:
-    """However deep the lanes are."""
     (lane,) = await world.add_endpoints(1)
     for _ in range(5):
         await world.owe(400, lane)
@@ -179,7 +178,7 @@ async def test_a_claim_of_what_was_announced_looks_at_nothing_else(world: World)
             f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
             FIRST_LANE, 100, new_id(), 60.0, everything.lanes, everything.busy, everything.windows, UNBOUNDED,
             UNBOUNDED, [], True, 10.0, 5.0, False, announced,
-        )  # fmt: skip # the arguments of one call
+        )  # fmt: skip
     top = json.loads(answer)[0]["Plan"]
     assert top["Actual Rows"] == 20
     assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 20 * 80

@@ -1,4 +1,4 @@
-"""What is ready to be announced, and who may announce it."""
+"""Publisher election, and the scan for deliveries that are ready to announce."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.store.world import WIDE, World
 
 @pytest.fixture
 async def announcers(database_dsn: str) -> AsyncIterator[list[Announcing]]:
-    """Two processes that want to announce."""
+    """Yield elections for two competing processes."""
     pools = [await Database.connect(database_dsn, name=f"announces {number}", size=1) for number in range(2)]
     yield [Announcing(pool, silent_seconds=900.0) for pool in pools]
     for pool in pools:
@@ -28,7 +28,7 @@ async def announcers(database_dsn: str) -> AsyncIterator[list[Announcing]]:
 
 @pytest.fixture
 async def lead(announcers: list[Announcing]) -> AsyncIterator[Leadership]:
-    """A leader that may be silent for as long as a test takes to make its lanes."""
+    """Yield a leader whose idle timeout outlasts the test's setup."""
     async with announcers[0].leading() as leadership:
         assert leadership is not None
         yield leadership
@@ -39,7 +39,7 @@ async def look(lead: Leadership, after: UUID = FIRST_LANE) -> Look:
 
 
 async def seen(lead: Leadership) -> dict[UUID, int]:
-    """How much of each lane is ready."""
+    """Return the number of ready deliveries for each endpoint."""
     return {lane.endpoint_id: len(lane.rows) for lane in (await look(lead)).lanes}
 
 
@@ -52,7 +52,7 @@ async def test_one_process_leads_and_another_one_after_it(announcers: list[Annou
 
 
 async def test_a_leader_that_says_nothing_loses_the_lock(announcers: list[Announcing], database: Database) -> None:
-    """As one does whose process stands still."""
+    """This happens when the leader's process freezes."""
     first, second = Announcing(database, silent_seconds=0.1), announcers[1]
 
     async def lead_in_silence() -> None:
@@ -66,7 +66,6 @@ async def test_a_leader_that_says_nothing_loses_the_lock(announcers: list[Announ
 
 
 async def succeeded(second: Announcing) -> None:
-    """Return once the second one leads."""
     async with asyncio.timeout(30):
         while True:
             async with second.leading() as successor:
@@ -154,7 +153,7 @@ async def test_lanes_by_the_hundred_are_seen_part_by_part(world: World, lead: Le
 
 
 async def test_lanes_in_doubt_do_not_count_among_the_open_ones_of_a_look(world: World, lead: Leadership) -> None:
-    """However many hang, a round of looks is as few as for closed ones."""
+    """Hanging endpoints add no more scans to a round than blocked ones do."""
     lanes = await world.add_endpoints(announcements.MOST_OPEN_LANES + 6)
     await world.owe(1, *lanes)
     await world.sql("update endpoint_state set answered_at = null where endpoint_id <> $1", lanes[-1])

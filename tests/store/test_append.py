@@ -1,4 +1,4 @@
-"""The append: all or nothing, gapless, exact, and never from an old snapshot."""
+"""An append is atomic, gapless and byte-exact, and rejects stale snapshots."""
 
 from __future__ import annotations
 
@@ -25,7 +25,6 @@ EVERYTHING_WRITTEN = ("journal", "receipts", "deliveries", "idempotency_keys")
 
 
 async def rows_in(world: World, *tables: str) -> list[int]:
-    """How many rows each of these tables has."""
     return [await world.rows_in(table) for table in tables]
 
 
@@ -103,7 +102,7 @@ async def test_an_event_without_a_route_is_a_dead_letter_and_its_receipt_stays_o
 
 
 async def test_an_event_can_be_owed_to_five_thousand_endpoints(world: World) -> None:
-    """Event and fan-out are one transaction, however many they are."""
+    """The event and its fan-out are written in one transaction, whatever the size."""
     added = event(to=[new_id() for _ in range(5_000)])
     await world.append(added)
     first, last = ids.delivery_range(added.envelope.receipt_id)
@@ -128,20 +127,20 @@ async def test_an_empty_group_appends_nothing(world: World) -> None:
     assert await world.append() == []
 
 
-def broken_payload_hash(added: Any) -> Any:  # what the type forbids is what is tried
+def broken_payload_hash(added: Any) -> Any:  # These helpers deliberately violate the types.
     return replace(added, envelope=added.envelope._replace(payload_sha256=None))
 
 
-def broken_text(added: Any) -> Any:  # as above
+def broken_text(added: Any) -> Any:
     return replace(added, envelope=added.envelope._replace(type="nul\x00inside"))
 
 
-def broken_partition(added: Any) -> Any:  # as above
+def broken_partition(added: Any) -> Any:
     return replace(added, partition=40_000)
 
 
 @pytest.mark.parametrize("break_it", [broken_payload_hash, broken_text, broken_partition])
-async def test_a_group_with_one_bad_event_in_the_middle_leaves_nothing(world: World, break_it: Any) -> None:  # as above
+async def test_a_group_with_one_bad_event_in_the_middle_leaves_nothing(world: World, break_it: Any) -> None:
     lanes = await world.add_endpoints(2)
     group = [event(to=lanes, key=named(f"key-{place}")) for place in range(9)]
     group[4] = break_it(group[4])
@@ -165,7 +164,7 @@ async def test_a_receipt_id_that_exists_refuses_the_whole_group(world: World) ->
 async def test_an_append_from_an_old_snapshot_is_refused_and_writes_nothing(world: World, counter: str) -> None:
     (lane,) = await world.add_endpoints(1)
     versions = await world.versions()
-    await world.sql(f"update versions set {counter} = {counter} + 1")  # noqa: S608 # one of three names above
+    await world.sql(f"update versions set {counter} = {counter} + 1")  # noqa: S608 - one of the three names above
     with pytest.raises(StaleSnapshot):
         await world.journal.append(versions, [event(to=(lane,), key=named("k")), event()])
     assert await rows_in(world, *EVERYTHING_WRITTEN) == [0, 0, 0, 0]
@@ -191,14 +190,14 @@ async def test_a_change_of_an_endpoint_makes_every_snapshot_stale(world: World, 
 
 
 async def test_rules_are_the_newest_for_whoever_starts_after_the_change_was_answered(world: World) -> None:
-    """Endpoints are made while appends run; none that was there before an append's snapshot may be missing from it."""
+    """Endpoints are created during appends. Each append must include every endpoint that existed when it started."""
     missed: list[UUID] = []
     answered: list[UUID] = []
     done = asyncio.Event()
 
     async def make() -> None:
         for _ in range(30):
-            answered.append(await world.add_endpoint())  # noqa: PERF401 # the others look at the list as it grows
+            answered.append(await world.add_endpoint())  # noqa: PERF401 - other tasks read the list as it grows
         done.set()
 
     async def post() -> None:
@@ -220,7 +219,7 @@ async def test_rules_are_the_newest_for_whoever_starts_after_the_change_was_answ
 
 
 async def append_groups(dsn: str, tenants: dict[str, int], groups: int) -> None:
-    """One appender: its own pool, groups that mix all tenants."""
+    """Append groups that mix all tenants, using a separate pool."""
     database = await Database.connect(dsn, name="appender", size=2)
     try:
         journal = Journal(database, key_retention_seconds=KEY_SECONDS)
@@ -252,7 +251,7 @@ async def test_numbers_have_no_gap_and_no_double_when_many_append_at_once(world:
 
 
 async def test_an_append_that_is_rolled_back_leaves_no_gap(world: World) -> None:
-    """The head is taken in the same transaction, unlike a sequence."""
+    """Unlike a sequence, the journal head is updated in the same transaction."""
     await world.append(event())
     with pytest.raises(StoreRefused):
         await world.append(event(), broken_payload_hash(event()))
@@ -261,7 +260,7 @@ async def test_an_append_that_is_rolled_back_leaves_no_gap(world: World) -> None
 
 
 async def test_numbers_are_in_the_order_of_the_commits(world: World) -> None:
-    """Whoever has seen a number has seen every smaller one of that partition."""
+    """A reader that sees a number also sees every smaller number in that partition."""
     seen_with_gaps: list[tuple[int, int]] = []
     done = asyncio.Event()
 
@@ -287,7 +286,6 @@ async def test_numbers_are_in_the_order_of_the_commits(world: World) -> None:
 
 
 async def test_an_event_of_a_day_without_a_partition_is_kept_all_the_same(world: World) -> None:
-    """The default partition takes what no day takes."""
     long_ago = event(receipt=new_id(unix_ms=1_000_000_000_000), payload=b"old")
     await world.append(long_ago)
     assert await world.value("select count(*) from journal_default") == 1
@@ -297,7 +295,7 @@ async def test_an_event_of_a_day_without_a_partition_is_kept_all_the_same(world:
 
 
 async def test_a_configuration_does_not_matter_to_the_append(world: World) -> None:
-    """An endpoint that was removed between routing and append is owed the event; burying it is the queue's."""
+    """An endpoint removed between routing and append still gets a delivery. The queue dead-letters it later."""
     lane = await world.add_endpoint(EndpointConfig(name="gone", url="http://127.0.0.1/"))
     await world.endpoints.remove(TENANT, lane)
     await world.append(event(to=(lane,)))

@@ -1,4 +1,4 @@
-"""The barrier: what it proves, what it leaves on the server, and what it does when the server is gone."""
+"""The replication barrier: confirmation, cleanup of waiting sessions, and outages."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ async def here(cluster: Cluster, cluster_database: str) -> AsyncIterator[Databas
 
 
 async def commit(here: Database) -> None:
-    """Commit something on the primary's disk, and wait for nobody."""
+    """Commit on the primary without waiting for standbys."""
     async with here.connection() as connection:
         await cross(connection)
 
@@ -57,7 +57,7 @@ def barrier(database: Database, ear: Ear) -> AdjustableBarrier:
 
 @pytest.fixture
 def hasty(database: Database, ear: Ear) -> AdjustableBarrier:
-    """A barrier that soon replaces a commit that the standbys do not confirm."""
+    """Return a barrier that quickly replaces a commit that the standbys have not confirmed."""
     return AdjustableBarrier(database, quorum=2, ambient=real_ambient(), emit=ear, longest_seconds=0.4)
 
 
@@ -75,7 +75,7 @@ async def test_many_who_wait_share_few_barriers(barrier: AdjustableBarrier) -> N
 async def test_whoever_comes_while_a_barrier_is_out_waits_for_the_next_one(
     database: Database, ear: Ear, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """What it waits for may have been committed after the first one."""
+    """The caller's commit may be later than the barrier that is in progress."""
     asked: list[asyncio.Future[Sight]] = []
     called = asyncio.Event()
 
@@ -166,7 +166,7 @@ async def test_a_long_outage_leaves_one_connection_waiting(
         assert await times_out(hasty)
         seen = await _barriers(cluster, 3)
         assert len(seen) >= 3
-        await eventually(_asks(cluster), DEADLINE, "one barrier alone is out")
+        await eventually(_asks(cluster), DEADLINE, "exactly one barrier is waiting")
         cluster.thaw()
         await ear.until(lambda: ear.of(QuorumRegained) != [])
 
@@ -185,7 +185,7 @@ async def test_what_a_killed_process_left_waiting_is_ended(
         async def is_gone() -> bool:
             return pid not in await waiting(cluster)
 
-        await eventually(is_gone, DEADLINE, "the forgotten barrier was ended")
+        await eventually(is_gone, DEADLINE, "the abandoned barrier was terminated")
     await hanging
     left.terminate()
 
@@ -275,12 +275,12 @@ def test_what_is_not_promised_is_not_proven() -> None:
         (700, HERE, 800, 700, False),
         (700, HERE, 800, 799, False),
         (700, Numbering(2, 10), 800, 699, False),
-        (700, Numbering(1, 11), 800, 699, False),  # the same server after a crash gives numbers out again
+        (700, Numbering(1, 11), 800, 699, False),  # After a crash, the server reuses transaction ids.
         (WHOLE + 5, HERE, WHOLE + 9, 4, True),
         (WHOLE + 5, HERE, WHOLE + 9, WHOLE - 10, True),
         (WHOLE + 5, HERE, WHOLE + 9, 6, False),
-        (700, HERE, 3 * WHOLE + 600, 500, False),  # far newer than the horizon, whatever its last bits say
-        (700, HERE, 700, 700, True),  # of 32 bits ago
+        (700, HERE, 3 * WHOLE + 600, 500, False),  # Much newer than the snapshot, despite its low 32 bits.
+        (700, HERE, 700, 700, True),  # Written one wraparound ago.
     ],
 )
 def test_a_horizon_covers_what_was_written_before_it(
@@ -296,7 +296,7 @@ def test_a_horizon_covers_what_had_ended_beside_what_was_running() -> None:
 
 
 async def waiting(cluster: Cluster) -> set[int]:
-    """The server's processes that wait for standbys on behalf of a barrier."""
+    """Return the pids of the backends whose barrier is waiting for standbys."""
     return {row["pid"] for row in await cluster.fetch(cluster.primary, WAITING, NAME)}
 
 
@@ -308,7 +308,7 @@ def _asks(cluster: Cluster) -> Callable[[], Awaitable[bool]]:
 
 
 async def _barriers(cluster: Cluster, number: int) -> set[int]:
-    """The servers' processes for so many barriers, one after the other."""
+    """Wait for `number` successive barriers and return their backend pids."""
     seen: set[int] = set()
 
     async def enough() -> bool:

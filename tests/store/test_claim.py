@@ -1,4 +1,4 @@
-"""The claim: what it takes, under which token, and what it hands out."""
+"""Claiming deliveries: which rows are taken, their leases, and the data returned."""
 
 from __future__ import annotations
 
@@ -177,7 +177,7 @@ async def test_rows_that_another_session_holds_are_passed_over_without_waiting(w
 
 
 async def claim_all(dsn: str, start: asyncio.Event, everyone_is_done: list[int], lanes: int) -> Counter[UUID]:
-    """Claim, on a pool of its own, until nothing is left for anybody."""
+    """Claim on a separate pool until all claimers together have taken every delivery."""
     database = await Database.connect(dsn, name="claimer", size=1, commits=Commits.LAZY)
     world = World.over(database)
     claimed: Counter[UUID] = Counter()
@@ -255,7 +255,7 @@ async def test_the_next_due_time_is_the_earliest_of_the_open_lanes(still: World)
 
 @own_database
 async def test_a_held_lane_is_due_when_its_hold_is_over(still: World) -> None:
-    """Else a claimer would ask again and again for what it may not have."""
+    """Otherwise the claimer would spin on deliveries that it cannot take."""
     (lane,) = await still.add_endpoints(1)
     await still.owe(1, lane)
     await still.sql("update endpoint_state set held_until = now() + interval '30 seconds'")
@@ -274,7 +274,7 @@ async def test_a_lane_that_is_full_here_is_not_due(world: World) -> None:
 
 
 async def test_whenever_something_is_overdue_a_round_of_claims_finds_it(world: World) -> None:
-    """What ends a claimer's rest is what a claim takes: one rule, asked twice."""
+    """The next due time and the claim must apply the same rule."""
     lanes = await world.add_endpoints(6, max_in_flight=2)
     await world.owe(3, *lanes)
     await world.endpoints.set_state(TENANT, lanes[0], EndpointState.PAUSED)

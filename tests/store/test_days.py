@@ -1,4 +1,4 @@
-"""The partitions of the days to come: made ahead, and anew where rows fell into none of them."""
+"""Daily partitions are created in advance, and for rows that landed in the default partition."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ async def partitions(world: World, parent: str) -> int:
 
 
 async def drop_days(world: World) -> None:
-    """Drop every day's partition, as if the maintainer had not run for long."""
+    """Drop every daily partition, as if maintenance had not run for a long time."""
     await world.sql("""
         do $$ declare child regclass; begin
             for child in select inhrelid::regclass from pg_inherits
@@ -31,7 +31,7 @@ async def drop_days(world: World) -> None:
 
 
 async def test_a_migrated_database_has_its_days_ahead(world: World, health: Health) -> None:
-    """Yesterday, today, fourteen days ahead, and one for what falls between."""
+    """There are partitions for yesterday, today and the next 14 days, plus the default partition."""
     assert await partitions(world, "journal") == await partitions(world, "delivery_attempts") == 17
     assert await health.ensure_partitions(14) == 0
 
@@ -88,7 +88,7 @@ async def test_a_day_is_made_while_appends_go_on(world: World, health: Health) -
         while not done.is_set():
             try:
                 await world.owe(3, lane)
-            except StoreBusy:  # nothing was written, and the gateway tries again
+            except StoreBusy:  # Nothing was written, and the gateway would retry.
                 continue
             appended += 3
         return appended
@@ -115,7 +115,7 @@ async def test_work_goes_on_while_two_make_days_beside_a_long_read(
     reader = await asyncpg.connect(database_dsn)
     reading = reader.transaction()
     await reading.start()
-    await reader.execute(f"select count(*) from {parent}")  # noqa: S608 # a table's name, from a test
+    await reader.execute(f"select count(*) from {parent}")  # noqa: S608 - the table name comes from the test
 
     async def make() -> list[BaseException | int]:
         return await asyncio.gather(*(each.ensure_partitions(2) for each in (health, other)), return_exceptions=True)
@@ -139,11 +139,11 @@ async def test_work_goes_on_while_two_make_days_beside_a_long_read(
 
 
 async def test_making_days_gives_up_where_a_lock_is_not_to_be_had(world: World, health: Health) -> None:
-    """Everyone else would queue up behind that wait."""
+    """Otherwise all other sessions would queue behind the lock request."""
     await drop_days(world)
     async with world.database.transaction() as connection:
         await connection.execute("select count(*) from journal_default")
         async with asyncio.timeout(20):
             with pytest.raises(StoreBusy):
                 await health.ensure_partitions(2)
-    assert await health.ensure_partitions(2) == 4, "the other table had its days already"
+    assert await health.ensure_partitions(2) == 4, "The other table should already have its partitions."

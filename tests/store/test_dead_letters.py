@@ -1,4 +1,4 @@
-"""The list of dead letters: complete and without repetition, and each with what a person needs to judge it."""
+"""Listing dead letters: paging without gaps or duplicates, filters, and groups."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ async def read(
     tenant: str = TENANT,
     between: Callable[[], Awaitable[None]] | None = None,
 ) -> list[DeadLetter]:
-    """All dead letters of the list, page after page; something may happen between two pages."""
+    """Read every page of the list, calling `between` after each one."""
     shown: list[DeadLetter] = []
     place: DeadPlace | None = DEAD_NEWEST
     while place is not None:
@@ -51,7 +51,7 @@ async def read(
 
 
 async def bury(world: World, number: int) -> None:
-    """Let so many deliveries die, of one reason after the other."""
+    """Dead-letter `number` deliveries, cycling through the reasons."""
     claimed = (await world.claim(batch=number)).deliveries
     await world.record(
         *(
@@ -62,7 +62,7 @@ async def bury(world: World, number: int) -> None:
 
 
 async def add_dead_letters(world: World, number: int, *, tenant: str = TENANT, partition: int = 6) -> None:
-    """So many dead letters that died in one instant, to two consumers, every fifth without a route."""
+    """Create dead letters with the same timestamp for two endpoints. Every fifth one is unrouted."""
     lanes = [
         await world.add_endpoint(EndpointConfig(name=name, url="http://h/", max_in_flight=9999), tenant=tenant)
         for name in ("a", "b")
@@ -75,7 +75,7 @@ async def add_dead_letters(world: World, number: int, *, tenant: str = TENANT, p
         )
     )
     await bury(world, number)
-    # the append and the record are instants of their own
+    # The append and the record have different timestamps, so align them.
     await world.sql("update deliveries set dead_at = '2026-09-14T09:41:07.214159Z' where tenant = $1", tenant)
     await world.sql(
         "update receipts set unrouted_at = '2026-09-14T09:41:07.214159Z' where tenant = $1 and expected = 0", tenant
@@ -84,7 +84,6 @@ async def add_dead_letters(world: World, number: int, *, tenant: str = TENANT, p
 
 @pytest.fixture
 async def thousand(world: World) -> None:
-    """A thousand dead letters of one instant."""
     await add_dead_letters(world, 1000)
 
 
@@ -106,7 +105,7 @@ each_filter = pytest.mark.parametrize("wanted", FILTERS, ids=lambda each: str(ea
 
 
 async def expected(world: World, wanted: DeadLetterFilter, tenant: str = TENANT) -> list[UUID]:
-    """What the list must hold, asked for in the plainest way."""
+    """Compute the expected list with a naive query."""
     rows = await world.sql(
         "with letters as ("
         "  select d.dead_at, d.id, r.type, d.dead_reason::text as reason, e.name from deliveries d"
@@ -119,7 +118,7 @@ async def expected(world: World, wanted: DeadLetterFilter, tenant: str = TENANT)
         " and ($5::timestamptz is null or l.dead_at >= $5) and ($6::timestamptz is null or l.dead_at < $6)"
         " order by l.dead_at desc, l.id desc",
         tenant, wanted.consumer, wanted.reason, wanted.type, wanted.since, wanted.until,
-    )  # fmt: skip # the arguments of one call
+    )  # fmt: skip
     return [row[0] for row in rows]
 
 
@@ -146,7 +145,7 @@ async def test_what_is_there_throughout_is_shown_once_while_letters_come_and_go(
     lanes = [row[0] for row in await world.sql("select id from endpoints order by name")]
 
     async def busy() -> None:
-        """Some more die, in this instant and in that one; others are given up or sent again."""
+        """Add dead letters with new and old timestamps, discard one, and re-drive another."""
         await world.append(*(event(to=lanes) for _ in range(2)), event())
         await bury(world, 2)
         await world.sql(

@@ -1,4 +1,4 @@
-"""Destinations: what the dispatcher needs of an endpoint, its secrets opened."""
+"""Destinations: the endpoint settings and decrypted secrets that the dispatcher needs."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ CONFIG = EndpointConfig(name="ledger", url="http://127.0.0.1/hook")
 
 
 async def destination(world: World, endpoint: UUID) -> Destination:
-    """The one destination of that id, readable."""
+    """Read one destination and assert that it could be decrypted."""
     (found,) = (await world.destinations.read([endpoint])).values()
     assert isinstance(found, Destination)
     return found
@@ -75,7 +75,7 @@ async def test_many_destinations_are_read_at_once_and_unknown_ones_left_out(worl
 
 
 async def test_a_removed_endpoint_can_still_be_read(world: World) -> None:
-    """What was claimed before the removal is on its way."""
+    """Deliveries claimed before the removal are still in flight."""
     endpoint = await world.add_endpoint(CONFIG)
     await world.endpoints.remove(TENANT, endpoint)
     assert (await destination(world, endpoint)).name == "ledger"
@@ -121,7 +121,7 @@ async def test_a_secret_without_its_key_locks_its_own_endpoint_only(world: World
 
 
 async def test_the_key_of_an_expired_previous_secret_may_be_gone(world: World) -> None:
-    """A key that was taken out of the settings must not lock an endpoint that needs it no more."""
+    """Removing a key from the settings must not break an endpoint that no longer needs it."""
     old, new = new_key(), new_key()
     before = World.over(world.database, vault=Vault([old]))
     endpoint = await before.add_endpoint(CONFIG, secret="whsec_one")
@@ -139,7 +139,7 @@ async def test_a_secret_of_an_older_key_opens_as_long_as_the_key_is_configured(w
 
 
 class CountingVault(Vault):
-    """A vault that counts what it opens."""
+    """A vault that counts decryptions."""
 
     opened = 0
 

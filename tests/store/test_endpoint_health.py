@@ -1,4 +1,4 @@
-"""Claims about what it takes to tell how an endpoint does."""
+"""Reading the recent attempts that describe an endpoint's health."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ CLOSINGS = {
 
 
 async def tried(world: World, endpoint: UUID) -> tuple[list[UUID], list[UUID]]:
-    """The receipts of the attempts that are found, the last first: in the list, and in detail."""
+    """Return the receipt ids of recent attempts, newest first, from the list view and the detail view."""
     health = EndpointsHealth(world.database)
     (listed,) = await health.of_each(TENANT, [endpoint])
     detail = await health.of(TENANT, endpoint)
@@ -39,7 +39,7 @@ async def tried(world: World, endpoint: UUID) -> tuple[list[UUID], list[UUID]]:
 
 
 async def settle(world: World, move: DeliveryMove, *, delay: float = 0.0) -> None:
-    """Try all that is due, with that end."""
+    """Claim every due delivery and record the given transition."""
     dead = DeadReason.EXHAUSTED if move is DeliveryMove.BURY else None
     claimed = (await world.claim(batch=MANY)).deliveries
     await world.record(*(attempt(each, move, dead=dead, delay=delay) for each in claimed))
@@ -103,7 +103,7 @@ async def test_waits_at_a_gate_take_no_room_from_the_attempts_of_the_list(world:
 
 @own_database
 async def test_attempts_are_not_looked_for_in_days_to_come(world: World) -> None:
-    """There are partitions for two weeks of them: to look into each cost a page of endpoints five times as much."""
+    """Partitions exist two weeks ahead. Scanning them all would make a page of endpoints five times as expensive."""
     endpoints = await world.add_endpoints(1)
     async with world.database.connection() as connection:
         rows = await connection.fetch(

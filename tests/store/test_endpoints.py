@@ -1,4 +1,4 @@
-"""Endpoints: made, changed, paused, rotated and removed, each by its own tenant only."""
+"""Creating, updating, pausing, rotating and removing endpoints, with tenant isolation."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ async def test_of_many_that_take_one_name_at_once_one_gets_it(world: World) -> N
 
 
 SECOND_STATE = "insert into endpoint_state (endpoint_id) values ($1)"
-"""Whatever `claimed_second` the first one has come to, which is part of the key."""
+"""This must fail even if the existing row has a different `claimed_second`, which is part of the key."""
 
 
 async def test_an_endpoint_has_one_state(world: World) -> None:
@@ -164,7 +164,7 @@ async def test_a_change_to_a_taken_name_is_refused(world: World) -> None:
 async def test_the_database_itself_refuses_a_configuration_that_must_never_be(
     world: World, bad: dict[str, object]
 ) -> None:
-    config: EndpointConfig = replace(FULL, **bad)  # type: ignore[arg-type] # each by its own field's name
+    config: EndpointConfig = replace(FULL, **bad)  # type: ignore[arg-type] # Keys are field names.
     with pytest.raises(StoreRefused):
         await world.add_endpoint(config)
 
@@ -180,7 +180,7 @@ async def test_an_endpoint_is_paused_and_resumed(world: World) -> None:
 
 
 async def test_a_pause_does_not_change_the_rules(world: World) -> None:
-    """Events go on being routed to a paused endpoint: they are held, not lost."""
+    """Events are still routed to a paused endpoint. They are held, not lost."""
     endpoint = await world.add_endpoint()
     before = await rules_version(world)
     await world.endpoints.set_state(TENANT, endpoint, EndpointState.PAUSED)

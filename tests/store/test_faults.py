@@ -1,4 +1,4 @@
-"""Faults: the driver's troubles come out as this room's, and within their bounds."""
+"""Driver errors are translated into the store's exceptions, and operations respect their timeouts."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ from tests.support.link import Link
 LIMIT_SECONDS = 30.0
 SHORT_SECONDS = 0.25
 LOOP_TURNS = 20
-"""After so many, what was written to a socket of this machine has been read at its other end."""
+"""After this many event loop iterations, data written to a local socket has been read by its peer."""
 GOODBYE_FIELDS = b"SFATAL\0VFATAL\0C57P01\0Mterminating connection due to administrator command\0\0"
 GOODBYE = b"E" + (len(GOODBYE_FIELDS) + 4).to_bytes(4, "big") + GOODBYE_FIELDS
 NO_SERVER = "postgresql://nobody@127.0.0.1:1/none"
@@ -46,7 +46,7 @@ NO_SERVER = "postgresql://nobody@127.0.0.1:1/none"
 
 @pytest.fixture
 async def silent_port() -> AsyncIterator[int]:
-    """A port that takes connections and never says a word."""
+    """Yield a port that accepts connections and never responds."""
     writers: list[asyncio.StreamWriter] = []
     server = await asyncio.start_server(lambda _, writer: writers.append(writer), "127.0.0.1", 0)
     yield server.sockets[0].getsockname()[1]
@@ -93,7 +93,7 @@ async def test_a_role_that_may_not_is_told_as_that(empty_dsn: str, database_serv
 
 
 async def as_a_guest(dsn: str, server: Server, password: str) -> str:
-    """The same database for a role that owns nothing and whose password is `guest`."""
+    """Return a DSN for the same database as a role that owns nothing. The role's real password is `guest`."""
     await server.run(
         "do $$ begin create role relay_guest login password 'guest'; exception when duplicate_object then null; end $$"
     )
@@ -178,7 +178,7 @@ async def test_a_server_that_hangs_holds_nobody_past_the_bound(
         database = await short_pool(link.dsn)
         await until_available(partial(work, database))
         link.freeze()
-        for _ in range(2):  # on the connection that was there, and on the new one that takes its place
+        for _ in range(2):  # First on the existing connection, then on its replacement.
             async with asyncio.timeout(LIMIT_SECONDS):
                 with pytest.raises(StoreUnavailable):
                     await work(database)
@@ -188,7 +188,7 @@ async def test_a_server_that_hangs_holds_nobody_past_the_bound(
 
 
 async def several_at_once(database: Database, number: int) -> None:
-    """Ask something on so many connections while all of them are borrowed."""
+    """Hold `number` connections at once and run a query on each."""
     async with AsyncExitStack() as stack:
         borrowed = [await stack.enter_async_context(database.connection()) for _ in range(number)]
         for connection in borrowed:
@@ -244,7 +244,7 @@ async def test_whoever_gives_up_on_a_server_that_hangs_is_free_at_once(
         lambda retention: retention.prune_idempotency_keys(batch=1),
         lambda retention: retention.days_to_sweep(),
     ],
-    ids=["a day of attempts", "names", "days to sweep"],
+    ids=["drop attempts", "names", "days to sweep"],
 )
 async def test_a_step_of_the_retention_has_a_bound_of_its_own_whatever_a_look_at_a_day_may_take(
     shared_dsn: str, step: Callable[[Retention], Awaitable[object]]
@@ -328,7 +328,7 @@ def reset(link: Link) -> None:
 async def test_however_a_servers_end_comes_through_a_commit_is_unavailable_and_the_next_statement_works(
     shared_dsn: str, end: Callable[[Link], None], noticed: bool
 ) -> None:
-    """How much of it the driver has seen when it commits is a matter of microseconds; here each way is taken."""
+    """How much of the shutdown the driver has seen at commit depends on timing, so force each case."""
 
     async def cut_off(link: Link, database: Database) -> None:
         async with database.transaction() as connection:
@@ -429,7 +429,6 @@ async def test_a_lock_that_is_not_to_be_had_is_busy(world: World) -> None:
 
 
 async def test_a_deadlock_is_busy_and_changes_nothing(world: World) -> None:
-    """Two transactions that lock each other out: one of them must give way."""
     first_locked, second_locked = asyncio.Event(), asyncio.Event()
 
     async def cross(one: int, other: int, mine: asyncio.Event, theirs: asyncio.Event) -> None:
@@ -480,7 +479,7 @@ def test_each_trouble_of_the_world_has_its_one_name(fault: Exception, shown: typ
     with pytest.raises(shown) as raised, translated():
         raise fault
     assert type(raised.value) is shown
-    assert type(fault).__name__ not in str(raised.value), "a person is told, who knows no classes"
+    assert type(fault).__name__ not in str(raised.value), "User-facing messages must not contain class names."
     assert "Errno" not in str(raised.value)
     assert raised.value.__cause__ is fault
 

@@ -1,8 +1,8 @@
-"""What the hot statements and the pages touch does not grow with what lies around it: counted in blocks, not in time.
+"""The cost of hot statements and list pages, in blocks, does not grow with the size of the database.
 
-What is asked of a small database is asked of larger ones as well: one with twenty times as much due in as many lanes
-and 28 days behind, and one with ten thousand lanes. They may touch no more than the few levels more that their indexes
-have. Each test has copies of its own: rows that another one has written lie elsewhere and cost other blocks.
+Each test compares a small database with a larger one: either 20 times the backlog and 28 days of history, or 10,000
+endpoints. The larger one may cost only its extra index levels. Each test uses its own copies, because rows written by
+another test would change the block counts.
 """
 
 from __future__ import annotations
@@ -35,15 +35,15 @@ BATCH = 300
 PAGE = 50
 DAYS = 28
 ALLOWED = 1.5
-"""How much more may be touched in a larger one: an index of 100,000 rows is a level deeper than one of a thousand."""
+"""Allowed cost ratio. An index of 100,000 rows is one level deeper than an index of 1,000."""
 
 IN_MANY_LANES = 2.0
-"""How much more by a claim that takes five rows of each of 64 lanes instead of thirty of each of ten."""
+"""Allowed cost ratio for a claim that takes 5 rows from each of 64 endpoints instead of 30 from each of 10."""
 
 
 @dataclass(frozen=True, slots=True)
 class Size:
-    """So many deliveries due in so many lanes, and so many delivered ones in each of the days behind."""
+    """A database size: due deliveries, endpoints, and delivered events for each past day."""
 
     name: str
     due: int
@@ -59,22 +59,22 @@ SIZES = (SMALL, DEEP, WIDE)
 
 @dataclass(frozen=True, slots=True)
 class Watched:
-    """A world whose session tells what each statement of it touched."""
+    """A harness whose session logs the plan and buffer usage of each statement."""
 
     world: World
     told: list[str]
 
     @property
     def blocks(self) -> int:
-        """How many blocks were touched by what was told of, and since: it is forgotten."""
+        """Return the blocks touched by the logged statements, and clear the log."""
         plans = [json.loads(message.split("plan:", 1)[1])["Plan"] for message in self.told if "plan:" in message]
         self.told.clear()
-        assert plans, "something was asked"
+        assert plans, "No statement was logged."
         return sum(int(plan["Shared Hit Blocks"] + plan["Shared Read Blocks"]) for plan in plans)
 
 
 async def fill(dsn: str, size: Size) -> None:
-    """Everything of that size, as if it had been at work for weeks; a fifth of what is due is dead."""
+    """Fill the database to the given size. A fifth of the due deliveries become dead letters."""
     database = await Database.connect(dsn, name="filler", size=1)
     async with database.connection() as connection:
         lanes = await bulk.add_lanes(connection, size.lanes)
@@ -85,7 +85,7 @@ async def fill(dsn: str, size: Size) -> None:
         await past.attempts(database, day, size.each_day)
     async with database.connection() as connection:
         await bulk.owe(connection, size.due, lanes)
-        # that byte counts the events; those before it tell the time, and would choose other rows in each run
+        # This byte counts the events. Earlier bytes hold the time and would select different rows in each run.
         await connection.execute(
             "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()"
             " where status = 'pending' and get_byte(uuid_send(id), 11) % 5 = 0"
@@ -96,7 +96,7 @@ async def fill(dsn: str, size: Size) -> None:
 
 @pytest.fixture(scope="module")
 def filled(database_server: Server) -> Iterator[Server]:
-    """A server with a database of each size, to be copied."""
+    """Yield a server with a template database of each size."""
     for size in SIZES:
         dsn = asyncio.run(database_server.clone(TEMPLATE, size.name))
         asyncio.run(fill(dsn, size))
@@ -107,7 +107,7 @@ def filled(database_server: Server) -> Iterator[Server]:
 
 @asynccontextmanager
 async def watching(dsn: str) -> AsyncIterator[Watched]:
-    """A session as the store has them, which tells of each statement."""
+    """Open a session with the store's settings and `auto_explain` enabled."""
     connection = await asyncpg.connect(dsn, server_settings=_SESSION)
     told: list[str] = []
     await connection.execute("load 'auto_explain'; set client_min_messages = notice")
@@ -121,41 +121,38 @@ async def watching(dsn: str) -> AsyncIterator[Watched]:
 
 @pytest.fixture
 async def small(filled: Server) -> AsyncIterator[Watched]:
-    """The small one."""
     async with filled.copy_of(SMALL.name) as dsn, watching(dsn) as watched:
         yield watched
 
 
 @pytest.fixture
 async def deep(filled: Server) -> AsyncIterator[Watched]:
-    """The one with much due and much behind."""
     async with filled.copy_of(DEEP.name) as dsn, watching(dsn) as watched:
         yield watched
 
 
 @pytest.fixture
 async def wide(filled: Server) -> AsyncIterator[Watched]:
-    """The one with many lanes."""
     async with filled.copy_of(WIDE.name) as dsn, watching(dsn) as watched:
         yield watched
 
 
 async def claim(watched: Watched) -> list[ClaimedDelivery]:
-    """Some claimed rows; what that touched is forgotten."""
+    """Claim a batch without counting its blocks."""
     claimed = list((await watched.world.claim(batch=BATCH)).deliveries)
     watched.told.clear()
     return claimed
 
 
 async def claim_costs(watched: Watched) -> float:
-    """Blocks for each row of a claim."""
+    """Return the blocks per claimed delivery."""
     claimed = (await watched.world.claim(batch=BATCH)).deliveries
     assert len(claimed) > BATCH / 2
     return watched.blocks / len(claimed)
 
 
 async def record_costs(watched: Watched) -> float:
-    """Blocks for each row that is recorded."""
+    """Return the blocks per recorded attempt."""
     claimed = await claim(watched)
     assert len(claimed) > BATCH / 2
     await watched.world.record(*(attempt(each) for each in claimed))
@@ -163,7 +160,7 @@ async def record_costs(watched: Watched) -> float:
 
 
 async def append_costs(watched: Watched) -> float:
-    """Blocks for each event that is appended."""
+    """Return the blocks per appended event."""
     lanes = [row["id"] for row in await watched.world.sql("select id from endpoints order by id limit 10")]
     group = [event(to=(lane,), key=named(new_id().hex)) for lane in islice(cycle(lanes), BATCH)]
     versions = await watched.world.versions()
@@ -192,7 +189,7 @@ async def test_a_row_costs_about_as_many_blocks_with_ten_thousand_lanes(
 
 
 async def receipts(watched: Watched, wanted: ReceiptFilter, days: float = 0.0) -> int:
-    """Blocks for a page of receipts from so many days ago on."""
+    """Return the blocks for a page of receipts that starts `days` ago."""
     before = ids.first_at(datetime.now(UTC) - timedelta(days=days)) if days else NEWEST
     page = await History(watched.world.database).receipts(TENANT, wanted, before=before, limit=PAGE)
     assert len(page.items) == PAGE
@@ -200,7 +197,6 @@ async def receipts(watched: Watched, wanted: ReceiptFilter, days: float = 0.0) -
 
 
 async def first_lane(watched: Watched) -> str:
-    """The name of an endpoint."""
     name = await watched.world.value("select name from endpoints order by id limit 1")
     watched.told.clear()
     return str(name)
@@ -209,9 +205,9 @@ async def first_lane(watched: Watched) -> str:
 RECEIPTS = {
     "all": ReceiptFilter(),
     "open": ReceiptFilter(open=True),
-    "open, of some types": ReceiptFilter(open=True, type="invoice.*"),
-    "of a type": ReceiptFilter(type="invoice.paid"),
-    "of some types": ReceiptFilter(type="invoice.*"),
+    "open, type pattern": ReceiptFilter(open=True, type="invoice.*"),
+    "exact type": ReceiptFilter(type="invoice.paid"),
+    "type pattern": ReceiptFilter(type="invoice.*"),
 }
 
 
@@ -239,7 +235,7 @@ async def test_a_page_from_weeks_ago_costs_as_many_blocks_as_the_first(
 
 
 async def dead_letters(watched: Watched, wanted: DeadLetterFilter) -> int:
-    """Blocks for a page of dead letters."""
+    """Return the blocks for a page of dead letters."""
     page = await DeadLetters(watched.world.database).list(TENANT, wanted, limit=PAGE)
     assert len(page.items) == PAGE
     return watched.blocks
@@ -267,7 +263,7 @@ async def test_a_page_of_an_endpoints_deliveries_costs_as_many_blocks_among_many
 
 
 async def test_a_page_of_endpoints_costs_what_its_rows_do_and_not_what_there_are(wide: Watched) -> None:
-    """In the small one there is no page of them; with each row its lane's state is looked up."""
+    """The small database has less than a page of endpoints, so compare page sizes. Each row costs one state lookup."""
     costs = []
     for rows in (5, PAGE):
         assert len(await wide.world.endpoints.list(TENANT, limit=rows)) == rows

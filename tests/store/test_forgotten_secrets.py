@@ -1,4 +1,4 @@
-"""Secrets are forgotten once nothing can need them and no sooner; whoever rotates or sends beside it loses none."""
+"""Secrets are pruned only once nothing can need them, even during concurrent rotations and sends."""
 
 from __future__ import annotations
 
@@ -29,13 +29,12 @@ def retention(world: World) -> Retention:
 
 
 async def forget(retention: Retention, *, batch: int = 100) -> None:
-    """All there is to forget."""
     while await retention.forget_secrets(grace_seconds=GRACE, batch=batch):
         pass
 
 
 async def later(world: World, hours: int) -> None:
-    """So many hours pass for secrets and those that have them."""
+    """Simulate the passage of time for secrets, endpoints and sources."""
     passed = timedelta(hours=hours)
     await world.sql("update secrets set created_at = created_at - $1::interval", passed)
     await world.sql(
@@ -55,7 +54,7 @@ async def rotate(world: World, endpoint: UUID, secret: str, *, overlap_seconds: 
 
 
 async def signs_with(world: World, endpoint: UUID) -> tuple[str, str | None]:
-    """The secret in force and the previous one."""
+    """Return the current and previous secrets."""
     (found,) = (await world.destinations.read([endpoint])).values()
     assert isinstance(found, Destination)
     return found.secret.expose(), found.previous_secret.expose() if found.previous_secret else None
@@ -97,7 +96,7 @@ async def test_the_secrets_of_a_removed_endpoint_go_an_hour_later(world: World, 
     assert (await verified(world)).ok
 
 
-@pytest.mark.parametrize("is_leased", [False, True], ids=["waiting", "being sent"])
+@pytest.mark.parametrize("is_leased", [False, True], ids=["waiting", "in flight"])
 async def test_a_removed_endpoint_that_is_owed_something_keeps_its_secret_until_that_is_dead(
     world: World, retention: Retention, is_leased: bool
 ) -> None:
@@ -119,7 +118,7 @@ async def test_a_removed_endpoint_that_is_owed_something_keeps_its_secret_until_
 async def test_what_is_claimed_for_an_endpoint_whose_secret_is_gone_finds_no_destination(
     world: World, retention: Retention
 ) -> None:
-    """So it is handed back like any other that cannot be sent to at present, and the reaper buries it."""
+    """The delivery is then released like any other unsendable one, and the reaper dead-letters it."""
     endpoint = await world.add_endpoint()
     await world.endpoints.remove(TENANT, endpoint)
     await later(world, 2)
@@ -166,7 +165,7 @@ async def test_a_rotation_waits_for_no_forgetting_and_loses_nothing_to_it(world:
     async with world.database.transaction() as connection:
         other = World.over(only(connection), vault=world.vault)
         await rotate(other, endpoint, "whsec_three")
-        # the row is held: it is left for the next round
+        # The row is locked, so it is left for the next round.
         assert await Retention(world.database).forget_secrets(grace_seconds=GRACE, batch=10) == 0
     await forget(Retention(world.database))
     assert await signs_with(world, endpoint) == ("whsec_three", "whsec_two")

@@ -1,4 +1,4 @@
-"""The gates of a lane in the claim: what they let through, when they open, and what is told of them."""
+"""Per-endpoint limits in the claim: rate limits, circuit breakers, holds, and the deferrals that they record."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ POLICY = BreakerPolicy()
 
 
 async def lane_of(world: World, *, rate: float = 100_000, burst: int = 100_000, owed: int = 0) -> UUID:
-    """A lane with its bucket, and so many deliveries in it."""
+    """Create an endpoint with the given rate limit and backlog."""
     lane = await world.add_endpoint(replace(WIDE, name=new_id().hex, rate_per_second=rate, burst=burst))
     await world.owe(owed, lane)
     return lane
 
 
 async def ago(world: World, seconds: float) -> None:
-    """Let so much time pass for every lane: each of its instants lies so much further back."""
+    """Simulate the passage of time by moving endpoint and delivery timestamps back."""
     back = timedelta(seconds=seconds)
     await world.sql(
         "update endpoint_state set tokens_at = tokens_at - $1::interval, held_until = held_until - $1,"
@@ -50,31 +50,31 @@ async def ago(world: World, seconds: float) -> None:
 
 
 async def fail(world: World, *claimed: ClaimedDelivery) -> tuple[LaneMove, ...]:
-    """Record that the endpoint did not answer these; they are due again at once."""
+    """Record failed attempts that are due again immediately, and return the breaker transitions."""
     return (await world.record(*(attempt(each, DeliveryMove.RETRY, lane=FAILED) for each in claimed))).breakers
 
 
 async def breaker(world: World) -> tuple[str, int, int]:
-    """State, failures and trips of the only lane."""
+    """Return the breaker state, failure count and trip count of the only endpoint."""
     return tuple((await world.sql("select breaker::text, failures, trips from endpoint_state"))[0])
 
 
 async def opened(world: World, *, owed: int = 20) -> UUID:
-    """A lane whose breaker has just opened."""
+    """Create an endpoint whose circuit breaker has just opened."""
     lane = await lane_of(world, owed=owed)
     assert await fail(world, *(await world.claim(batch=5)).deliveries) == (LaneMove(lane, BreakerState.OPEN, 1, 30.0),)
     return lane
 
 
 async def deferrals(world: World) -> list[tuple[str, int]]:
-    """The deferred attempts on record, by reason and length."""
+    """Return the recorded deferrals as (reason, milliseconds)."""
     rows = await world.sql(
         "select reason, deferred_for_ms from delivery_attempts where outcome_class = 'deferred' order by at"
     )
     return [tuple(row) for row in rows]
 
 
-# The bucket.
+# Rate limit.
 
 
 @own_database
@@ -138,7 +138,7 @@ async def test_the_databases_bucket_does_the_sums_of_the_domains(world: World) -
         available = await world.value(
             "select available_tokens(e, s, $1) from endpoints e join endpoint_state s on s.endpoint_id = e.id", instant
         )
-        # instants have microseconds, of which a quick bucket makes tokens
+        # Timestamps are rounded to microseconds, which matters at high rates.
         assert available == pytest.approx(bucket.available(now), abs=2e-6 * bucket.rate + 1e-9)
 
 
@@ -162,7 +162,7 @@ async def test_an_empty_bucket_is_waited_for_exactly(still: World) -> None:
     assert seconds == 2.0
 
 
-# The breaker.
+# Circuit breaker.
 
 
 async def test_five_failures_in_a_row_close_the_lane(world: World) -> None:
@@ -248,7 +248,7 @@ async def test_an_answered_probe_opens_the_lane(world: World) -> None:
 
 @own_database
 async def test_a_dead_lane_gets_one_probe_per_cooldown_and_they_double(still: World) -> None:
-    """Five windows, five probes, each of another delivery."""
+    """Each cooldown ends with one probe, and each probe uses a different delivery."""
     await opened(still, owed=30)
     probes = []
     for number, cooldown in enumerate((30.0, 60.0, 120.0, 240.0, 300.0, 300.0), start=2):
@@ -344,7 +344,7 @@ async def test_a_cooling_lane_is_waited_for_and_a_probe_looked_after_soon(still:
 
 
 async def test_the_databases_breaker_moves_as_the_domains_does(world: World) -> None:
-    """The same sends, told to both, leave both in the same state, over every state and every kind of end."""
+    """Feed both implementations the same random results, covering every state and outcome."""
     lane = await lane_of(world)
     draw = random.Random(11)
     tokens = [new_id() for _ in range(3)]
@@ -358,7 +358,7 @@ async def test_the_databases_breaker_moves_as_the_domains_does(world: World) -> 
             await world.sql(
                 "update endpoint_state set breaker = 'half_open', probe_token = $1, probe_until = $2",
                 ours.probe, start + timedelta(seconds=ours.until),
-            )  # fmt: skip # the arguments of one call
+            )  # fmt: skip
         observed = Observed(
             draw.choice(tokens), now - draw.choice([0, 5, 100]), draw.choice([True, False, False, None])
         )
@@ -370,14 +370,14 @@ async def test_the_databases_breaker_moves_as_the_domains_does(world: World) -> 
             "    from breaker_after(s, $1, $2, $3, 5, 30, 300, $4) b)",
             observed.token, start + timedelta(seconds=observed.began_at), observed.answered,
             start + timedelta(seconds=now),
-        )  # fmt: skip # the arguments of one call
+        )  # fmt: skip
         state, failures, trips, probe, until = (
             await world.sql(
                 "select breaker::text, failures, trips, probe_token,"
                 " extract(epoch from coalesce(probe_until, cooldown_until) - $2)::float"
                 " from endpoint_state where endpoint_id = $1", lane, start,
             )
-        )[0]  # fmt: skip # the arguments of one call
+        )[0]  # fmt: skip
         assert (state, failures, trips, probe) == (ours.state, ours.failures, ours.trips, ours.probe)
         if ours.state is not BreakerState.CLOSED:
             assert until == pytest.approx(ours.until)
@@ -385,7 +385,7 @@ async def test_the_databases_breaker_moves_as_the_domains_does(world: World) -> 
     assert len(seen) == 9
 
 
-# What is in doubt.
+# Suspect endpoints.
 
 
 async def test_lanes_in_doubt_give_one_delivery_each_and_no_more_than_they_may_together(world: World) -> None:
@@ -410,7 +410,7 @@ async def test_a_window_bounds_what_a_lane_gives(world: World) -> None:
     assert lanes_of(claim.deliveries) == {named: 3, other: 4}
 
 
-# What is told.
+# Deferrals.
 
 
 async def test_a_lane_found_closed_is_told_once_for_each_closing(world: World) -> None:
@@ -519,7 +519,7 @@ async def test_a_lane_from_which_somebody_is_just_claiming_is_passed_over_and_wo
     assert lanes_of((await world.claim()).deliveries) == {locked: 2}
 
 
-# What else a notice does.
+# Other effects of endpoint feedback.
 
 
 async def test_a_429_holds_every_lane_with_the_same_credential_and_no_other(world: World) -> None:
@@ -545,7 +545,7 @@ async def test_a_lane_that_waits_behind_a_gate_is_late_only_once_it_is_open(stil
 
 
 async def test_a_lane_whose_bucket_is_empty_is_not_late(world: World) -> None:
-    """However long ago its deliveries were due: they are due anew when there is a token for one."""
+    """However old the deliveries are, they count as due only when a token is available."""
     await lane_of(world, rate=0.001, burst=5, owed=50)
     assert len((await world.claim()).deliveries) == 5
     await ago(world, 500.0)

@@ -1,4 +1,4 @@
-"""What processes tell each other, and what they ask of the server: heartbeats, room, connections, what is owed."""
+"""Heartbeats and database health checks: disk space, connection limits, backlog and WAL."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ async def test_a_database_that_answers_is_told_apart_from_one_that_is_away(healt
 
 @own_database
 async def test_whether_there_is_room_is_found_out_by_writing_to_disk(world: World, health: Health) -> None:
-    """A full disk cannot be had here; that it would be met is."""
+    """A test cannot fill the disk, so check that the probe writes to it."""
 
     async def spilled() -> int:
         await world.sql("select pg_stat_force_next_flush()")
@@ -90,7 +90,7 @@ async def test_a_bound_on_temporary_files_says_nothing_about_the_disk(database_d
 
 @pytest.fixture
 async def bounded(database_server: Server, database_dsn: str) -> AsyncIterator[Health]:
-    """The same as a role sees it that may open seven connections."""
+    """Yield a health store for a role that is limited to seven connections."""
     await database_server.run("create role bounded login password 'pw' connection limit 7")
     there = urlsplit(database_dsn)
     dsn = there._replace(netloc="bounded:pw@" + there.netloc.rpartition("@")[2]).geturl()
@@ -129,7 +129,7 @@ async def test_what_is_owed_is_what_is_pending_or_in_flight(world: World, health
 
 
 async def test_what_was_written_is_in_the_log_at_once(world: World, health: Health) -> None:
-    """The server is others' as well: what they write is more, never less."""
+    """Other tests share the server, so these are lower bounds."""
     before = await health.log()
     for _ in range(3):
         await health.beat(new_id(), DISPATCHER)

@@ -1,4 +1,4 @@
-"""Lists of receipts and deliveries: complete and without repetition, whatever happens while they are read."""
+"""Listing receipts and deliveries: no gaps or duplicates, even during concurrent changes."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ async def read_receipts(
     tenant: str = TENANT,
     between: Callable[[], Awaitable[None]] | None = None,
 ) -> list[UUID]:
-    """All receipts of the list, page after page; something may happen between two pages."""
+    """Read every page of the list, calling `between` after each one."""
     shown: list[UUID] = []
     place: UUID | None = NEWEST
     while place is not None:
@@ -54,7 +54,7 @@ async def read_receipts(
 
 @pytest.fixture
 async def thousand(world: World) -> list[UUID]:
-    """A thousand receipts of one millisecond, their types and fan-outs in turn; every tenth has no route."""
+    """Append 1,000 receipts in one millisecond, with varied types and fan-outs. Every tenth one is unrouted."""
     one, two = [await world.add_endpoint(EndpointConfig(name=n, url="http://h/", max_in_flight=9999)) for n in "ab"]
     moment = new_id().int >> 80
     routes: Sequence[tuple[UUID, ...]] = [(one,), (one, two), (two,)] * 3 + [()]
@@ -88,7 +88,7 @@ each_filter = pytest.mark.parametrize(
 
 
 async def expected(world: World, wanted: ReceiptFilter, tenant: str = TENANT) -> list[UUID]:
-    """What the list must hold, asked for in the plainest way."""
+    """Compute the expected list with a naive query."""
     rows = await world.sql(
         "select r.id from receipts r where r.tenant = $1 and ($2::boolean is null or (r.outcome is null) = $2)"
         " and ($3::text is null or r.type = $3 or $3 = '*'"
@@ -97,7 +97,7 @@ async def expected(world: World, wanted: ReceiptFilter, tenant: str = TENANT) ->
         "                                  where d.receipt_id = r.id and e.name = $4))"
         " order by r.id desc",
         tenant, wanted.open, wanted.type, wanted.consumer,
-    )  # fmt: skip # the arguments of one call
+    )  # fmt: skip
     return [row[0] for row in rows]
 
 
@@ -118,7 +118,7 @@ async def test_what_is_there_throughout_is_shown_once_while_rows_come_and_change
     lanes = [row[0] for row in await world.sql("select id from endpoints order by name")]
 
     async def busy() -> None:
-        """New events of the same millisecond arrive, and deliveries are acknowledged, retried and buried."""
+        """Append events in the same millisecond, and ack, retry and dead-letter some deliveries."""
         moment = ids.unix_ms(thousand[0])
         await world.append(*(event(to=lanes, receipt=new_id(unix_ms=moment)) for _ in range(3)), event())
         moves = cycle((DeliveryMove.ACK, DeliveryMove.ACK, DeliveryMove.RETRY, DeliveryMove.BURY))
@@ -170,7 +170,7 @@ async def test_an_event_is_found_by_its_id_whoever_made_that(world: World, histo
 async def test_an_event_id_that_relay_could_have_made_is_found_where_a_sender_made_it(
     world: World, history: History
 ) -> None:
-    """It has the form of Relay's own, and even names another receipt."""
+    """The sender's id has Relay's format and even refers to another receipt."""
     first = event()
     named_like_it = of_event(event(), first.envelope.event_id)
     await world.append(first, named_like_it)
@@ -245,7 +245,7 @@ async def test_receipts_that_share_a_key_range_are_listed_each_once(world: World
             "insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)"
             " values ($1, $2, $3, $4, current_date, now())",
             ids.delivery_id(first, own), receipt, lane, TENANT,
-        )  # fmt: skip # the arguments of one call
+        )  # fmt: skip
     await world.sql("update receipts set expected = 1, unrouted_at = null, reason = null")
     newest_first = sorted(pair, reverse=True)
     for wanted in (ReceiptFilter(open=True), ReceiptFilter(consumer="a"), ReceiptFilter()):
@@ -275,7 +275,7 @@ async def test_a_list_shows_a_receipt_as_it_is_shown_alone(
 
 @own_database
 async def test_a_page_that_looked_at_enough_is_short_and_tells_where_to_go_on() -> None:
-    """Of a hundred thousand rows the last one is wanted."""
+    """Only the last of 100,000 rows matches."""
     asked: list[tuple[int, int]] = []
 
     async def stretch(before: int, window: int, wanted: int) -> tuple[int | None, Sequence[int]]:
@@ -320,7 +320,7 @@ STATUSES = [None, DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStat
 
 
 async def progress(world: World, number: int) -> None:
-    """Take so many deliveries: of five, two stay in flight, one is acknowledged, one retried, one buried."""
+    """Claim deliveries. Of every five, ack one, retry one, dead-letter one and leave two in flight."""
     claimed = (await world.claim(batch=number)).deliveries
     moves = (DeliveryMove.ACK, DeliveryMove.RETRY, DeliveryMove.BURY, None, None)
     await world.record(
@@ -336,7 +336,7 @@ async def progress(world: World, number: int) -> None:
 async def test_an_endpoints_deliveries_are_listed_once_each_while_workers_move_them(
     world: World, history: History, status: DeliveryStatus | None
 ) -> None:
-    """The order hangs on nothing that changes, so no page comes twice and no row that stays is left out."""
+    """The sort key is immutable, so pages neither repeat nor skip rows."""
     lane, other = await world.add_endpoints(2)
     moment = new_id().int >> 80
     await world.append(*(event(to=(lane, other), receipt=new_id(unix_ms=moment)) for _ in range(500)))

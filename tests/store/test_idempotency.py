@@ -1,4 +1,4 @@
-"""Idempotency keys: one name, one event, one answer."""
+"""An idempotency key identifies one event and one response."""
 
 from __future__ import annotations
 
@@ -26,7 +26,6 @@ def results(appended: list[Appended]) -> list[AppendResult]:
 
 
 async def lapse(world: World, *keys: str) -> None:
-    """Let so much time pass that these keys have expired."""
     await world.sql("update idempotency_keys set expires_at = now() - interval '1 second' where key = any ($1)", keys)
 
 
@@ -98,7 +97,7 @@ async def test_a_key_lives_as_long_as_the_journal_is_told(world: World) -> None:
 
 
 async def test_a_key_dedupes_over_midnight(world: World) -> None:
-    """The key's event lies in yesterday's partition and the repeat would lie in today's."""
+    """The first event is in yesterday's partition, and the repeat would go to today's."""
     day_ms = 86_400_000
     now_ms = new_id().int >> 80
     await world.append(event(key=named("k"), receipt=new_id(unix_ms=now_ms - day_ms)))
@@ -120,7 +119,7 @@ async def test_replays_conflicts_and_fresh_events_mix_in_one_group(world: World)
     appended = await world.append(*group)
     assert results(appended) == [
         RESULTS.APPENDED, RESULTS.REPLAYED, RESULTS.APPENDED, RESULTS.CONFLICT, RESULTS.REPLAYED, RESULTS.APPENDED,
-    ]  # fmt: skip # one line per six results says less
+    ]  # fmt: skip # One result per line would be harder to read.
     assert [str(each.position) for each in appended] == ["p06:4", "p06:2", "p06:5", "None", "p06:3", "p06:6"]
     assert appended[1].answer == b'1 p06:2"}'
     assert await world.value("select count(*) from deliveries") == 6
@@ -136,7 +135,7 @@ async def test_a_group_of_replays_only_takes_no_number(world: World) -> None:
 
 
 async def test_the_same_receipt_sent_again_under_its_key_is_a_replay(world: World) -> None:
-    """A gateway that does not know whether its append was committed sends the very same again."""
+    """A gateway resends the same append if it does not know whether the first one committed."""
     added = event(key=named("k"))
     await world.append(added)
     assert results(await world.append(added)) == [RESULTS.REPLAYED]
@@ -163,7 +162,7 @@ async def test_a_hundred_at_once_with_one_key_make_one_event_and_the_same_answer
 
 
 async def appender(dsn: str, keys: list[str], groups: int) -> list[Appended]:
-    """Append groups of these keys, each time in another order, on a pool of its own."""
+    """Append groups of these keys in random order, using a separate pool."""
     database = await Database.connect(dsn, name="appender", size=1)
     world = World.over(database)
     answers: list[Appended] = []
@@ -192,7 +191,7 @@ async def test_groups_that_name_the_same_keys_in_different_orders_do_not_deadloc
 
 @own_database
 async def test_a_key_that_was_found_taken_cannot_be_pruned_before_its_answer_is_read(world: World) -> None:
-    """The append of a replay locks the key's row although it changes nothing of it."""
+    """A replay locks the key's row even though it does not modify it."""
     await world.append(event(key=named("k")))
     versions = await world.versions()
     async with world.database.transaction() as connection:

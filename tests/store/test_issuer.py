@@ -1,4 +1,4 @@
-"""Claims about credentials in the database: made and ended one after the other, whoever else is at it."""
+"""Storing keys, sources and tenants. Concurrent changes are serialized."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def made(database: Database) -> Administration:
 
 
 async def raised(*work: Awaitable[object]) -> list[type[BaseException]]:
-    """What came of work that was done at once: the kinds of its exceptions."""
+    """Run the awaitables concurrently and return the types of their exceptions."""
     outcomes = await asyncio.gather(*work, return_exceptions=True)
     return [type(outcome) for outcome in outcomes if isinstance(outcome, BaseException)]
 
@@ -161,7 +161,7 @@ async def test_an_id_of_a_tenant_is_never_given_twice(made: Administration) -> N
 
 
 async def make(kind: str, made: Administration, database: Database) -> None:
-    """Make something of the other tenant's."""
+    """Create a resource of the given kind for the other tenant."""
     if kind == "key":
         await made.key("admin", tenant=OTHER)
     elif kind == "source":
@@ -180,7 +180,7 @@ async def make(kind: str, made: Administration, database: Database) -> None:
 async def test_nothing_is_made_for_a_tenant_that_is_being_removed(
     database: Database, database_dsn: str, kind: str, removed_first: bool
 ) -> None:
-    """Both are on their way when either ends: the one that comes first is seen by the other."""
+    """Both operations start before either ends. The second must see the effect of the first."""
     made = Administration(database, Vault([new_key()]))
     await made.key("operator")
     await made.tenant(OTHER)
@@ -194,12 +194,14 @@ async def test_nothing_is_made_for_a_tenant_that_is_being_removed(
             await holder.execute("select from versions for update")
             for work in (removing, making) if removed_first else (making, removing):
                 started.append(asyncio.ensure_future(work()))
-                await eventually(partial(that_many_wait, watcher, len(started)), 10.0, f"{len(started)} wait")
+                await eventually(
+                    partial(that_many_wait, watcher, len(started)), 10.0, f"{len(started)} sessions are blocked"
+                )
     finally:
         await holder.close()
         await watcher.close()
     expected: set[type[Exception]] = {NoSuchTenant} if removed_first else {TenantInUse, CredentialsChanged}
-    # a schema keeps no tenant, as events keep none: it is there before the removal, and of use to nobody after it
+    # Like events, schemas do not prevent the removal of a tenant. They are simply unused afterward.
     if kind == "schema" and not removed_first:
         assert await raised(*started) == []
     else:
@@ -208,7 +210,7 @@ async def test_nothing_is_made_for_a_tenant_that_is_being_removed(
 
 
 async def that_many_wait(connection: asyncpg.Connection, many: int) -> bool:
-    """Whether so many sessions of this database wait for a lock."""
+    """Return whether exactly `count` sessions are waiting for a lock."""
     waiting = await connection.fetchval(
         "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
     )
@@ -274,7 +276,7 @@ async def test_an_answer_that_is_slow_to_come_gives_no_secret_more_time(
     made: Administration, database: Database
 ) -> None:
     class Slow(Database):
-        """Takes a minute for each answer."""
+        """A database whose queries take a minute on the fake clock."""
 
         @asynccontextmanager
         async def connection(self, within: float | None = None) -> AsyncIterator[Connection]:

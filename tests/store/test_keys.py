@@ -1,4 +1,4 @@
-"""Keys: processes that work on one database can open each other's secrets, or do not start."""
+"""A process starts only if it can decrypt the secrets of every other process on the database."""
 
 from __future__ import annotations
 

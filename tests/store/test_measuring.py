@@ -1,4 +1,4 @@
-"""What whoever holds the reporting lock measures: the queue's counts and ages."""
+"""Queue counts and ages, as measured by the holder of the reporting lock."""
 
 from __future__ import annotations
 
@@ -91,7 +91,7 @@ async def test_what_a_hold_kept_is_late_from_the_end_of_the_hold_on(world: World
 
 
 async def came(world: World, seconds_ago: float, lane: UUID) -> UUID:
-    """An event for a lane that came so long ago, by all clocks; answers its delivery's id."""
+    """Append an event that is `seconds_ago` old by every clock, and return its delivery id."""
     made = event(to=(lane,), receipt=new_id(unix_ms=(new_id().int >> 80) - round(1000 * seconds_ago)))
     await world.append(made)
     await world.sql(
@@ -138,7 +138,7 @@ async def test_what_awaits_its_ack_keeps_its_receipt_open(world: World, health: 
 
 
 async def first_tried(world: World, seconds_ago: float, retry: str | None = None) -> None:
-    """An event of 500 seconds ago whose delivery was first tried so long ago, and waits for its next try."""
+    """Add a 500-second-old event whose delivery was first attempted `seconds_ago` and awaits a retry."""
     lane = await world.add_endpoint()
     await came(world, 500, lane)
     await world.record(attempt(await world.claim_one(), DeliveryMove.RETRY, delay=1.0))
@@ -162,7 +162,7 @@ async def first_tried(world: World, seconds_ago: float, retry: str | None = None
 async def test_what_is_past_its_retry_window_does_not_keep_an_alarm_ringing(
     world: World, health: Health, seconds_ago: float, retry: str | None, counts: bool
 ) -> None:
-    """It waits for its lane: the breaker's gauge and its lateness tell of that."""
+    """Such a delivery is waiting for its endpoint, which the breaker and lag gauges already show."""
     await first_tried(world, seconds_ago, retry)
     assert ((await measure(health)).oldest_open_receipt_age > 0) == counts
 
@@ -213,7 +213,7 @@ async def test_a_lease_that_has_run_out_is_counted_until_it_is_taken_back(world:
 async def test_what_runs_every_few_seconds_does_not_look_at_endpoints_that_are_owed_nothing(
     world: World, statement: str, arguments: tuple[object, ...]
 ) -> None:
-    """Among a million of them, two statements took seconds of each five."""
+    """Scanning a million idle endpoints would take seconds on every five-second run."""
     async with world.database.connection() as connection:
         idle = await bulk.add_lanes(connection, 3_000)
         await bulk.owe(connection, 20, idle[:10])
@@ -226,7 +226,7 @@ async def test_what_runs_every_few_seconds_does_not_look_at_endpoints_that_are_o
     assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 1_000
 
 
-@pytest.mark.parametrize("rows", [1_000, 20_500], ids=["few", "more than are looked through"])
+@pytest.mark.parametrize("rows", [1_000, 20_500], ids=["few", "above the scan limit"])
 async def test_the_oldest_event_that_is_owed_is_found_among_so_many_in_flight(world: World, rows: int) -> None:
     async with world.database.connection() as connection:
         await bulk.owe(connection, rows, await bulk.add_lanes(connection, 3))
@@ -246,7 +246,7 @@ async def test_the_oldest_event_that_is_owed_is_found_among_so_many_in_flight(wo
 
 
 async def test_lateness_is_looked_for_a_bounded_number_of_lanes_at_a_time(world: World) -> None:
-    """The latest delivery is in the third lane of five, the second lane is closed."""
+    """The most overdue delivery is on the third of five endpoints. The second endpoint is paused."""
     lanes = await world.add_endpoints(5)
     await world.owe(1, *lanes)
     await world.sql("update deliveries set due_at = now() - interval '50 seconds' where endpoint_id = $1", lanes[2])

@@ -1,4 +1,4 @@
-"""Migrations: once, in order, by one process at a time, and what they make is what is committed."""
+"""Migrations run once, in order, one process at a time, and produce the committed schema."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ asyncio.run(main())
 LIMIT_SECONDS = 60.0
 
 BEFORE_LOCK_ALONE = 27
-"""Up to here migrations queue for the tables that they change: these are of before the first installation."""
+"""Migrations up to this one wait for table locks. They predate the first installation."""
 NOT_ALONE = "RL001"
 REFUSE_AT_ONCE = f"""
 create or replace function lock_alone(p_tables regclass[]) returns void language plpgsql as $$
@@ -48,7 +48,7 @@ set lock_timeout = '1s'"""
 
 
 async def migrating_process(dsn: str) -> asyncio.subprocess.Process:
-    """A process that migrates as soon as a line reaches its standard input."""
+    """Start a process that migrates when it reads a line from standard input."""
     pipe = asyncio.subprocess.PIPE
     process = await asyncio.create_subprocess_exec(sys.executable, "-c", MIGRATE, dsn, stdin=pipe, stdout=pipe)
     assert process.stdout is not None
@@ -124,7 +124,7 @@ async def test_a_migration_that_fails_leaves_nothing_of_itself(empty: Database) 
 
 
 async def read_like_a_dump(connection: Connection) -> None:
-    """Keep every table, as a reader does until its transaction ends."""
+    """Take a read lock on every table until the transaction ends."""
     tables = await connection.fetch(
         "select c.oid::regclass::text from pg_class c"
         " where c.relkind in ('r', 'p') and c.relnamespace = 'public'::regnamespace"
@@ -134,7 +134,7 @@ async def read_like_a_dump(connection: Connection) -> None:
 
 
 async def refused_beside_a_reader(reader: Database, writer: Connection, migration: Migration) -> str | None:
-    """Apply a migration while somebody reads; answers the code of what refused it, none if it was applied."""
+    """Apply a migration during a long read. Return the SQLSTATE if it fails, or None if it succeeds."""
     async with reader.connection() as reading, reading.transaction():
         await read_like_a_dump(reading)
         try:
@@ -145,7 +145,7 @@ async def refused_beside_a_reader(reader: Database, writer: Connection, migratio
 
 
 async def test_no_migration_queues_behind_a_long_read_for_a_table_that_others_would_wait_for(empty: Database) -> None:
-    """Whoever waits to have a table alone has every claim and every request wait behind him; a dump reads for hours."""
+    """A waiting exclusive lock blocks every claim and request behind it, and a dump can read for hours."""
     refused = {}
     async with empty.connection() as writer:
         for migration in migrations():

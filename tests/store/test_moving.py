@@ -1,4 +1,4 @@
-"""A tenant that moves to another database is there whole or not at all, and is left when nothing comes in any more."""
+"""Moving a tenant to another database: the copy is atomic, and the tenant is removed only after appends stop."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _numbers = count(1)
 
 @pytest.fixture
 async def to_dsn(database_server: Server) -> AsyncIterator[str]:
-    """The address of the database that the tenant goes to."""
+    """Yield the DSN of the target database."""
     name = f"relay_moved_to_{os.getpid()}_{next(_numbers)}"
     yield await database_server.clone(TEMPLATE, name)
     await database_server.drop(name)
@@ -32,7 +32,6 @@ async def to_dsn(database_server: Server) -> AsyncIterator[str]:
 
 @pytest.fixture
 async def to(to_dsn: str) -> AsyncIterator[World]:
-    """The database that the tenant goes to."""
     pool = await Database.connect(to_dsn, name="relay-tests", size=2)
     yield World.over(pool)
     await pool.close()
@@ -40,7 +39,7 @@ async def to(to_dsn: str) -> AsyncIterator[World]:
 
 @pytest.fixture
 async def source(world: World, to: World) -> World:
-    """The database in which the tenant is: with two endpoints, whose secrets are sealed under a key that both know."""
+    """Return the source database. The tenant has two endpoints, and both databases know their encryption key."""
     await world.add_tenant(TENANT, 3)
     await world.add_endpoint(CONFIG, tenant=TENANT)
     await world.add_endpoint(tenant=TENANT)
@@ -51,13 +50,13 @@ async def source(world: World, to: World) -> World:
 
 
 async def held(world: World) -> dict[str, int]:
-    """How much there is of everything that moves, and how often it changed."""
+    """Return the row count of each table that moves, and the rules version."""
     tables = ("tenants", "secrets", "endpoints", "endpoint_state", "sources", "keys", "schemas")
     return {**{table: await world.rows_in(table) for table in tables}, "rules": (await world.versions()).rules}
 
 
 async def leave(connection: Connection) -> None:
-    """Run the script that ends the tenant within a transaction of another's."""
+    """Run `leave-tenant.sql` inside the caller's transaction."""
     script = re.sub(r"^(--|\\set ).*", "", (ROOT / "ops/shards/leave-tenant.sql").read_text(), flags=re.MULTILINE)
     await connection.execute(script.replace("\\gset", ";").replace(":'tenant'", f"'{TENANT}'"))
 
@@ -72,7 +71,7 @@ async def test_a_tenant_comes_to_the_other_database_as_it_was(
 async def test_a_script_that_is_cut_off_anywhere_leaves_nothing(
     source: World, to: World, database_dsn: str, to_dsn: str
 ) -> None:
-    """To the second half of a pipe, a first half that was killed is one that has ended."""
+    """The reader of a pipe cannot tell whether the writer finished or was killed."""
     script = await asyncio.to_thread(script_that_copies, database_dsn)
     lines = script.splitlines(keepends=True)
     before = await held(to)

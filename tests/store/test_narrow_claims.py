@@ -1,4 +1,4 @@
-"""Narrow claims: what they take, and what they pass over where nothing can be cleaned away."""
+"""Narrow claims: which rows they take, and their cost when an old snapshot prevents vacuuming."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ async def test_a_narrow_claim_takes_what_has_come_since_the_last_look(world: Wor
 
 
 async def test_narrow_claims_go_from_lane_to_lane_and_around(world: World) -> None:
-    """Endpoints with nothing to get are among the lanes."""
+    """Some of the endpoints have no deliveries."""
     lanes = await world.add_endpoints(5)
     await world.owe(1, lanes[1], lanes[3])
     first = await narrow(world, batch=1)
@@ -55,7 +55,7 @@ async def test_narrow_claims_go_from_lane_to_lane_and_around(world: World) -> No
 
 
 async def test_what_was_handed_back_is_seen_by_the_next_narrow_claim(world: World) -> None:
-    """It is due since long before that lane was last looked at."""
+    """The released delivery was due long before the endpoint's last scan."""
     await world.owe(2, await world.add_endpoint())
     await world.sql(
         "update deliveries set due_at = now() - interval '1 hour'"
@@ -82,7 +82,9 @@ async def test_a_wide_claim_finds_what_a_narrow_one_misses_and_the_next_narrow_o
 
 @pytest.fixture
 async def pinned(world: World, database_dsn: str) -> AsyncIterator[asyncpg.Connection]:
-    """A session as claims have them, beside a transaction that keeps a snapshot from before everything was taken."""
+    """Yield a session with the store's settings. Another transaction holds a snapshot from before the rows were
+    delivered.
+    """
     async with world.database.connection() as connection:
         lanes = await bulk.add_lanes(connection, 10)
         await bulk.owe(connection, TAKEN + 1000, lanes)
@@ -102,12 +104,12 @@ async def pinned(world: World, database_dsn: str) -> AsyncIterator[asyncpg.Conne
 
 
 async def blocks_of_a_claim(session: asyncpg.Connection, *, narrow: bool) -> int:
-    """How many blocks one touches that takes three hundred rows; it is undone."""
+    """Return the blocks touched by a claim of 300 rows."""
     async with session.transaction():
         answer = await session.fetchval(
             f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
             FIRST_LANE, 300, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, narrow, None,
-        )  # fmt: skip # the arguments of one call
+        )  # fmt: skip
         top = json.loads(answer)[0]["Plan"]
         assert top["Actual Rows"] == 300
         await session.execute("update endpoint_state set looked_from = now()")
@@ -118,7 +120,7 @@ async def blocks_of_a_claim(session: asyncpg.Connection, *, narrow: bool) -> int
 async def test_a_narrow_claim_costs_no_more_for_what_was_taken_before_and_cannot_be_cleaned_away(
     pinned: asyncpg.Connection,
 ) -> None:
-    """A wide one passes over all of it, twice."""
+    """A wide claim scans all of the dead rows twice."""
     wide = await blocks_of_a_claim(pinned, narrow=False)
     first_left = await pinned.fetchval("select min(due_at) from deliveries where status = 'pending'")
     await pinned.execute("update endpoint_state set looked_from = $1", first_left)
@@ -131,8 +133,9 @@ async def test_a_narrow_claim_costs_no_more_for_what_was_taken_before_and_cannot
 async def test_a_claim_costs_no_more_for_the_versions_of_its_lanes_that_an_old_snapshot_keeps(
     pinned: asyncpg.Connection,
 ) -> None:
-    """Each claim leaves one, and nobody may remove them meanwhile: as many here as some hundred claims a second leave
-    in two minutes."""
+    """Each claim leaves a row version that cannot be vacuumed. This simulates two minutes at a few hundred claims per
+    second.
+    """
     first_left = await pinned.fetchval("select min(due_at) from deliveries where status = 'pending'")
     await pinned.execute("update endpoint_state set looked_from = $1", first_left)
     few = await blocks_of_a_claim(pinned, narrow=True)
@@ -148,7 +151,7 @@ async def test_a_claim_costs_no_more_for_the_versions_of_its_lanes_that_an_old_s
 
 
 async def test_a_claim_looks_from_what_it_took_last_where_nothing_can_come_late(world: World) -> None:
-    """What has been due for long is committed. What is new may have an elder that is not, yet."""
+    """Rows that have long been due are all committed, but a recent row may have an uncommitted predecessor."""
     old, new = await world.add_endpoints(2)
     await world.owe(3, old, new)
     await world.sql("update deliveries set due_at = now() - interval '1 hour' where endpoint_id = $1", old)

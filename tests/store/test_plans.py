@@ -1,7 +1,7 @@
-"""Plans: what the statements count on is what PostgreSQL uses, at a size at which it matters.
+"""Check that PostgreSQL uses the indexes that each statement declares, at a realistic size.
 
-A hundred thousand deliveries lie in two thousand lanes, half of them in one that is paused. Plans are asked for as a
-session has them that planned while everything was still empty: generic, cached, and never made anew.
+The database has 100,000 deliveries for 2,000 endpoints, and half of them belong to one paused endpoint. The plans are
+generic and cached, as in a session that planned its statements while the tables were empty.
 
 The tests that need their own copy of that database are slow.
 """
@@ -36,7 +36,7 @@ LANES = 2_000
 BIG = ("deliveries", "journal", "receipts", "delivery_attempts", "idempotency_keys")
 DATABASE = "relay_plans"
 
-# What an insert counts on is a constraint, which no plan shows; nor does a plan of a call show what the function does.
+# Plans do not show the constraint that an insert relies on, or the statements inside a function.
 UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "owe_anew", "claim_request_key", "keep_verification"} | {
     "insert_key", "insert_source", "insert_tenant", "claim_signed_requests", "insert_audit_entry",
     "add_commits", "add_acks", "add_up_dead_letters", "keep_oldest_open", "keep_commit_day",
@@ -44,8 +44,7 @@ UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "owe_anew", "claim_request_ke
 CALLS = {"append_events", "record_outcomes", "void_events", "ack_deliveries", "ensure_partitions"} | {
     "expire_dead_letters", "prune_journal_day", "sweep_pruned_day", "group_dead_letters", "group_unrouted",
 }  # fmt: skip
-# Small by nature (one row per process, one row in all, all of it is wanted), or read once at a start: whether an index
-# is used does not matter.
+# These statements use small tables, need every row, or run once at startup, so their indexes do not matter.
 WHOLE_TABLES = {
     "longest_timeouts",
     "bump_rules",
@@ -60,10 +59,10 @@ WHOLE_TABLES = {
     "bump_credentials",
 }
 
-# These count all that is pending or in flight, by the narrowest index there is.
+# These count all pending and in-flight rows by scanning the smallest index.
 COUNTS = {"count_owed", "measure_queue"}
 
-# With these, only the partitions of one day are left when a plan begins to run; with null, there would be none.
+# These values make partition pruning keep one day. With null, it would keep none.
 SAMPLES = {
     "journal day": "(now() at time zone 'UTC')::date",
     "journal_day date": "(now() at time zone 'UTC')::date",
@@ -79,15 +78,14 @@ EXPLAINED = [
 
 @dataclass(slots=True)
 class Plan:
-    """What a plan does: which indexes it uses, which tables it reads from end to end, and which indexes it sweeps: from
-    one end to the other, into a bitmap, before the first row comes out."""
+    """The indexes that a plan uses, the tables that it scans sequentially, and its bitmap scans of entire indexes."""
 
     indexes: set[str] = field(default_factory=set)
     read_whole: set[str] = field(default_factory=set)
     swept: set[str] = field(default_factory=set)
 
     def add(self, node: dict[str, Any]) -> Plan:
-        """Take a node of a plan in, with everything below it."""
+        """Add a plan node and its descendants."""
         if "Index Name" in node:
             self.indexes.add(parent(node["Index Name"]))
         if node["Node Type"] == "Seq Scan":
@@ -100,18 +98,18 @@ class Plan:
 
 
 def parent(name: str) -> str:
-    """The name of the partitioned table or index that a day's belongs to; what is meant to be empty keeps its own."""
+    """Map a partition's table or index to its parent. The default table, normally empty, keeps its name."""
     return re.sub(r"^(journal|delivery_attempts)_(?:[0-9]{8}|default(?=_))", r"\1", name)
 
 
 async def prepare(connection: Connection, statement: Statement) -> None:
-    """Prepare a statement under its name and have it planned, generic, on what is there now."""
+    """Prepare the statement and cache a generic plan for the current data."""
     await connection.execute(f"prepare {statement.name} as {statement.text}")
     await explain(connection, statement)
 
 
 async def explain(connection: Connection, statement: Statement) -> Plan:
-    """The plan that the session has for a prepared statement."""
+    """Return the session's cached plan for a prepared statement."""
     values = ", ".join(SAMPLES.get(each, "null") for each in statement.parameters)
     call = f"{statement.name}({values})" if values else statement.name
     answer = await connection.fetchval(f"explain (format json) execute {call}")
@@ -120,13 +118,13 @@ async def explain(connection: Connection, statement: Statement) -> Plan:
 
 @pytest.fixture(scope="module")
 def plans_dsn(database_server: Server) -> Iterator[str]:
-    """A database of its own for this module: migrated, and filled by the first test that needs it full."""
+    """Yield this module's database. The first test that needs data fills it."""
     yield asyncio.run(database_server.clone(TEMPLATE, DATABASE))
     asyncio.run(database_server.drop(DATABASE))
 
 
 async def session(dsn: str) -> asyncpg.Connection:
-    """A session as the store has them, planning as if for ever."""
+    """Open a session with the store's settings, which force generic plans."""
     settings = _SESSION
     return await asyncpg.connect(dsn, server_settings=settings)
 
@@ -149,7 +147,6 @@ async def fill(connection: Connection, rows: int = ROWS, endpoints: int = LANES)
 
 
 async def plans_of(connection: Connection) -> dict[str, Plan]:
-    """The plan of each statement, as this session has it."""
     return {each.name: await explain(connection, each) for each in EXPLAINED}
 
 
@@ -186,7 +183,7 @@ def full_plans(plans_dsn: str) -> dict[str, dict[str, Plan]]:
 
 @pytest.fixture(scope="module")
 def full(full_plans: dict[str, dict[str, Plan]], plans_dsn: str) -> str:
-    """The name of the module's database when it is full: another worker may have collected the plans, on its own."""
+    """Fill this module's database if another worker collected the plans, and return its name."""
 
     async def fill_if_empty() -> None:
         filler = await session(plans_dsn)
@@ -201,14 +198,14 @@ def full(full_plans: dict[str, dict[str, Plan]], plans_dsn: str) -> str:
 
 @pytest.fixture
 async def full_dsn(database_server: Server, full: str) -> AsyncIterator[str]:
-    """A copy of it for one test, so that what a statement touches does not depend on the tests before."""
+    """Yield a private copy, so that block counts do not depend on earlier tests."""
     async with database_server.copy_of(full) as dsn:
         yield dsn
 
 
 @pytest.fixture(params=["filled_after_planning", "not_analyzed", "replanned", "analyzed"])
 def plans(request: pytest.FixtureRequest, full_plans: dict[str, dict[str, Plan]]) -> dict[str, Plan]:
-    """The plan of each statement at one moment in the life of a database."""
+    """Return each statement's plan at one stage of the database's life."""
     return full_plans[request.param]
 
 
@@ -227,8 +224,9 @@ def test_no_statement_reads_a_big_table_from_end_to_end(plans: dict[str, Plan]) 
 
 
 def test_no_statement_sweeps_an_index_of_a_big_table(plans: dict[str, Plan]) -> None:
-    """A claim's rows were found by their ids and by the index of all that is pending, as long as the planner took that
-    for small: each claim then paid for the whole backlog."""
+    """If the planner thinks that the pending index is small and scans all of it, every claim pays for the whole
+    backlog.
+    """
     swept = [(name, index) for name, plan in plans.items() if name not in COUNTS for index in plan.swept]
     assert [(name, index) for name, index in swept if index.startswith(BIG)] == []
 
@@ -290,7 +288,7 @@ async def any_size(any_dsn: str) -> AsyncIterator[tuple[World, list[str]]]:
 
 
 def executed(told: list[str]) -> Plan:
-    """Everything that the plans told of do."""
+    """Combine all logged plans into one summary."""
     plan = Plan()
     for message in told:
         if "plan:" in message:
@@ -321,7 +319,7 @@ async def test_a_record_finds_everything_by_index(any_size: tuple[World, list[st
 
 
 async def test_a_record_from_which_lanes_learn_finds_them_by_index(any_size: tuple[World, list[str]]) -> None:
-    """Failures for the breaker, and holds, which look for others with the same credential."""
+    """Record failures, which update the breaker, and holds, which look up endpoints with the same credential."""
     world, told = any_size
     claimed = (await world.claim(batch=50)).deliveries
     told.clear()
@@ -347,7 +345,7 @@ async def test_lateness_touches_each_lane_and_not_its_rows(watched: tuple[World,
 
 @pytest.mark.slow
 async def test_the_gauges_of_the_queue_read_indexes_and_no_rows(watched: tuple[World, list[str]]) -> None:
-    """A hundred thousand rows lie in some thousand blocks; their index entries in some hundred."""
+    """The rows fill thousands of blocks, but their index entries fill only hundreds."""
     world, _ = watched
     async with world.database.connection() as connection:
         answer = await connection.fetchval(
@@ -360,8 +358,9 @@ async def test_the_gauges_of_the_queue_read_indexes_and_no_rows(watched: tuple[W
 
 @pytest.mark.slow
 async def test_groups_of_dead_letters_are_counted_along_their_index(watched: tuple[World, list[str]]) -> None:
-    """Without statistics, all that is dead looked so little to the planner that it was read and sorted for each step;
-    with a million dead letters that took a minute."""
+    """Without statistics, the planner may read and sort all dead letters at each step, which takes a minute for a
+    million.
+    """
     world, told = watched
     await world.append(event())
     told.clear()
@@ -376,7 +375,7 @@ async def test_groups_of_dead_letters_are_counted_along_their_index(watched: tup
 
 
 def heap_fetches(node: dict[str, Any]) -> int:
-    """How many rows were looked up although an index had what was asked for, or because it had not."""
+    """Count the delivery rows that the plan fetched from the heap."""
     below = sum(heap_fetches(each) for each in node.get("Plans", ()))
     if node.get("Relation Name") != "deliveries" or node["Node Type"] == "Index Only Scan":
         return below + int(node.get("Heap Fetches", 0))
@@ -385,7 +384,7 @@ def heap_fetches(node: dict[str, Any]) -> int:
 
 @pytest.mark.slow
 async def test_a_claim_touches_few_rows_however_many_a_closed_lane_holds(watched: tuple[World, list[str]]) -> None:
-    """Fifty thousand rows lie in a closed lane, the last one; the claim passes it and may not even look at them."""
+    """The last endpoint is paused with 50,000 rows. The claim must pass it without reading them."""
     world, _ = watched
     near_the_end = await world.value("select id from endpoints order by id desc offset 50 limit 1")
     async with world.database.connection() as connection, connection.transaction():
@@ -393,14 +392,14 @@ async def test_a_claim_touches_few_rows_however_many_a_closed_lane_holds(watched
         answer = await connection.fetchval(
             f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
             near_the_end, 300, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, False, None,
-        )  # fmt: skip # the arguments of one call
+        )  # fmt: skip
     top = json.loads(answer)[0]["Plan"]
     assert 49 * 5 <= top["Actual Rows"] <= 300
     assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 300 * 40
 
 
 async def blocks_of(world: World, name: str, *arguments: object) -> int:
-    """How many blocks a statement touches once its session has run it before."""
+    """Return the blocks that a statement touches on its second run."""
     explained = f"explain (analyze, buffers, format json) {statements.text(name)}"
     await world.value(explained, *arguments)
     answer = await world.value(explained, *arguments)

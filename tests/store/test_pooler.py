@@ -1,4 +1,4 @@
-"""A pool of connections through a pooler that gives each transaction another session: a real PgBouncer."""
+"""Connecting through a real PgBouncer in transaction mode, where each transaction may get a different session."""
 
 from __future__ import annotations
 
@@ -23,14 +23,13 @@ CLIENTS = 8
 
 @pytest.fixture
 def pooler(pgbouncer_program: Program, database_dsn: str, tmp_path: Path) -> Iterator[PgBouncer]:
-    """A PgBouncer before the test's database, with fewer connections than clients."""
+    """Yield a PgBouncer for the test's database, with fewer server connections than clients."""
     with PgBouncer(pgbouncer_program, tmp_path / "pgbouncer", database_dsn, connections=CONNECTIONS) as running:
         yield running
 
 
 @pytest.fixture
 async def pooled(pooler: PgBouncer) -> AsyncIterator[Database]:
-    """A pool through it."""
     database = await Database.connect(pooler.dsn, name="relay-tests", size=CLIENTS, pooled=True, within=DEADLINE)
     yield database
     await database.close()
@@ -43,18 +42,18 @@ SETTINGS = (
 
 
 async def test_each_block_is_told_what_a_session_of_its_own_would_be(database: Database, pooled: Database) -> None:
-    """Else a commit of the API would wait for standbys inside the server, holding its locks."""
+    """Otherwise an API commit would wait for standbys inside the server while holding its locks."""
     for block in (pooled.connection, pooled.transaction, pooled.snapshot):
         async with database.connection() as own, block() as lent:
             for name in SETTINGS:
                 asked = f"show {name}"
-                if name != "statement_timeout":  # the other pool has another bound
+                if name != "statement_timeout":  # The two pools have different timeouts.
                     assert await lent.fetchval(asked) == await own.fetchval(asked), name
             assert await lent.fetchval("show statement_timeout") == "30s"
 
 
 async def test_what_a_block_is_told_is_forgotten_after_it(pooler: PgBouncer, pooled: Database) -> None:
-    """The server's session is somebody else's then."""
+    """Another client may get the server session next."""
     async with pooled.connection() as lent:
         assert await lent.fetchval("show synchronous_commit") == "local"
     other = await asyncpg.connect(pooler.dsn, statement_cache_size=0)
@@ -64,7 +63,7 @@ async def test_what_a_block_is_told_is_forgotten_after_it(pooler: PgBouncer, poo
 
 
 async def test_more_blocks_than_sessions_at_once_get_each_its_own_answers(pooled: Database) -> None:
-    """A statement that is prepared in one session and carried out in another would meet somebody else's."""
+    """A statement prepared in one session must not be executed in another."""
 
     async def ask(number: int) -> None:
         async with pooled.connection() as lent:
@@ -93,7 +92,7 @@ async def test_a_block_that_fails_leaves_nothing_and_a_block_that_ends_stays(poo
 
 
 async def test_a_failed_statement_that_is_passed_over_is_not_taken_for_a_commit(pooled: Database) -> None:
-    """A server answers the commit of a failed transaction without complaint, and rolls it back."""
+    """PostgreSQL accepts COMMIT for a failed transaction and silently rolls it back."""
 
     async def go_on() -> None:
         async with pooled.connection() as lent:
@@ -107,7 +106,7 @@ async def test_a_failed_statement_that_is_passed_over_is_not_taken_for_a_commit(
 async def test_each_block_is_noted_with_its_servers_timeline_for_whoever_answers_for_it(
     database: Database, pooled: Database
 ) -> None:
-    """Else a change through a pooler would be proved by whichever server the barrier has."""
+    """Otherwise a change made through a pooler could be confirmed by a different server."""
     for pool in (database, pooled):
         for block in (pool.connection, pool.transaction):
             with noted() as changed_on:
@@ -117,7 +116,7 @@ async def test_each_block_is_noted_with_its_servers_timeline_for_whoever_answers
 
 
 async def test_nobody_is_asked_for_a_timeline_after_the_block_that_wants_it(database: Database) -> None:
-    """A task that it began may live on."""
+    """A task started inside the block may outlive it."""
 
     async def work() -> None:
         await ended.wait()
@@ -178,7 +177,7 @@ async def test_a_pooler_that_is_away_is_a_database_that_is_away_until_it_is_back
 async def test_a_pooler_before_a_standby_is_refused_and_so_is_a_server_that_became_one(
     pgbouncer_program: Program, cluster: Cluster, cluster_database: str, tmp_path: Path
 ) -> None:
-    """A pooler keeps its clients' connections whatever becomes of the server behind it."""
+    """A pooler keeps client connections open even if the server behind it changes."""
     primary = cluster.dsn(cluster_database, only=cluster.primary)
     standby = cluster.dsn(cluster_database, only=cluster.standbys[0])
     with PgBouncer(pgbouncer_program, tmp_path / "pgbouncer", primary) as pooler:
@@ -193,7 +192,7 @@ async def test_a_pooler_before_a_standby_is_refused_and_so_is_a_server_that_beca
             except CannotWrite:
                 return True
 
-        await eventually(refused, DEADLINE, "a server that is a standby is told from one that takes writes")
+        await eventually(refused, DEADLINE, "the server is recognized as a standby")
         with pytest.raises(StoreUnavailable) as raised:
             await Database.connect(pooler.dsn, name="relay-tests", size=1, pooled=True)
         assert isinstance(raised.value.__cause__, asyncpg.TargetServerAttributeNotMatched)
@@ -203,7 +202,7 @@ async def test_a_pooler_before_a_standby_is_refused_and_so_is_a_server_that_beca
 async def test_of_several_poolers_the_one_is_taken_whose_server_takes_writes(
     pgbouncer_program: Program, cluster: Cluster, cluster_database: str, tmp_path: Path
 ) -> None:
-    """One beside each server: after a failover the next connection goes to another of them."""
+    """With one pooler per server, the next connection after a failover goes to another pooler."""
     primary = cluster.dsn(cluster_database, only=cluster.primary)
     standby = cluster.dsn(cluster_database, only=cluster.standbys[0])
     with (

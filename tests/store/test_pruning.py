@@ -1,4 +1,4 @@
-"""Pruning: what is over goes, row by row; what was bound anew stays."""
+"""Pruning removes expired keys and keeps those that were reused."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ OVER = "update idempotency_keys set expires_at = now() - interval '1 second'"
 
 
 async def test_a_key_lives_for_its_window_and_is_bound_anew_after_it_whatever_is_pruned_between(world: World) -> None:
-    """K, K again after its window, K once more a second later, with a pruning between all steps."""
+    """Use the key, reuse it after it expires, and repeat it, pruning between the steps."""
     retention = Retention(world.database)
     answers: list[Appended] = []
     for is_over in (False, True, False):
@@ -31,7 +31,7 @@ async def test_a_key_lives_for_its_window_and_is_bound_anew_after_it_whatever_is
 
 
 async def test_a_key_that_is_bound_anew_beside_the_pruning_stays(world: World) -> None:
-    """The pruning passes over the row that an append holds, and finds it in force afterwards."""
+    """Pruning skips the row while the append holds it, and later finds it unexpired."""
     retention = Retention(world.database)
     await world.append(event(key=named("K")))
     await world.sql(OVER)

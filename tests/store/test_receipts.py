@@ -1,4 +1,4 @@
-"""Receipts, deliveries and attempts as their tenant sees them, and nobody else."""
+"""Reading receipts, deliveries and attempts, with tenant isolation."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ async def test_a_receipt_shows_its_envelope_and_its_progress(world: World) -> No
 
 
 async def test_a_receipts_deliveries_are_its_own(world: World) -> None:
-    """Receipts of one millisecond are neighbours in the key by which deliveries are found."""
+    """Receipts from the same millisecond are adjacent in the key that is used to find deliveries."""
     (lane,) = await world.add_endpoints(1)
     twins = [new_id(unix_ms=new_id().int >> 80) for _ in range(20)]
     await world.append(*(event(to=(lane,), receipt=receipt) for receipt in twins))

@@ -1,4 +1,4 @@
-"""A receipt is read as of one moment, however busy its recorders are."""
+"""A receipt and its deliveries are read from one snapshot, even while attempts are being recorded."""
 
 from __future__ import annotations
 

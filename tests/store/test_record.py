@@ -1,4 +1,4 @@
-"""Recording what came of attempts: fenced, idempotent, and closing each receipt once."""
+"""Recording attempts is fenced by the lease token, is idempotent, and closes each receipt once."""
 
 from __future__ import annotations
 
@@ -189,7 +189,7 @@ async def test_of_two_tokens_of_one_delivery_in_one_batch_only_the_living_one_co
 
 
 async def test_a_lease_that_ran_out_but_was_not_reaped_can_still_record(world: World) -> None:
-    """The token is the proof; as long as nobody took it, nobody else has tried the delivery."""
+    """The token is still valid, so no other worker has attempted the delivery."""
     await world.owe(1, await world.add_endpoint())
     assert (await world.record(attempt(await world.claim_lapsed()))).lost == NOTHING_LOST
 
@@ -289,7 +289,7 @@ async def test_a_disabling_hold_closes_the_lane_until_a_person_resumes_it(world:
 
 
 async def test_an_endpoint_is_disabled_in_words_although_its_answers_could_not_be_written(world: World) -> None:
-    """What the database refuses is written once more without status and reason."""
+    """If the database rejects a record, the recorder retries it without the status code and reason."""
     lane = await world.add_endpoint()
     await world.owe(1, lane)
     record = attempt(await world.claim_one(), DeliveryMove.BURY, dead=DeadReason.PERMANENT_FAILURE, lane=GONE)
@@ -366,7 +366,7 @@ async def test_two_workers_that_record_the_last_acks_at_once_close_the_receipt_e
 
 
 async def record_shuffled(dsn: str, attempts: list[AttemptRecord]) -> Counter[UUID]:
-    """Record in batches whose order has nothing to do with the ids."""
+    """Record the attempts in shuffled batches."""
     random.shuffle(attempts)
     database = await Database.connect(dsn, name="recorder", size=1)
     world, closed = World.over(database), Counter[UUID]()
@@ -396,7 +396,7 @@ async def test_recorders_with_the_same_receipts_in_other_orders_do_not_deadlock(
 
 
 async def record_again(dsn: str, attempts: list[AttemptRecord]) -> Counter[UUID]:
-    """Record what others record too, in an order of its own."""
+    """Record the same attempts as other workers, in a different order."""
     attempts = random.sample(attempts, len(attempts))
     database = await Database.connect(dsn, name="recorder", size=1)
     world, closed = World.over(database), Counter[UUID]()
@@ -410,12 +410,12 @@ async def record_again(dsn: str, attempts: list[AttemptRecord]) -> Counter[UUID]
 
 @own_database
 async def test_recorders_of_the_same_attempts_in_other_orders_do_not_deadlock(world: World, database_dsn: str) -> None:
-    """A batch that is repeated after a lost connection meets itself, still under way."""
+    """A batch that is retried after a lost connection can overlap with its first execution."""
     receipts = await world.owe(400, *await world.add_endpoints(2))
     attempts = [attempt(each) for each in (await world.claim(batch=800)).deliveries]
     async with asyncio.timeout(60):
         closed = await asyncio.gather(*(record_again(database_dsn, attempts) for _ in range(6)))
-    # each of them is told of its attempts' effect, whoever wrote them first
+    # Every recorder sees the effect of its attempts, regardless of which one wrote them first.
     assert set(sum(closed, Counter[UUID]())) == set(receipts)
     assert await world.sql("select acked, count(*) from receipts group by acked") == [(2, 400)]
     assert await world.value("select deadlocks from pg_stat_database where datname = current_database()") == 0
@@ -426,7 +426,7 @@ async def test_recorders_of_the_same_attempts_in_other_orders_do_not_deadlock(wo
 async def test_recorders_of_the_same_lost_attempts_in_other_orders_do_not_deadlock(
     world: World, database_dsn: str
 ) -> None:
-    """No delivery bears their tokens any more, so nothing but the attempts themselves keeps the recorders in order."""
+    """No delivery has these tokens any more, so only the attempt rows order the recorders."""
     await world.owe(400, *await world.add_endpoints(2))
     attempts = [attempt(each) for each in (await world.claim(batch=800, lease=-1.0)).deliveries]
     assert await world.queue.reap(batch=1_000) == 800
@@ -434,11 +434,11 @@ async def test_recorders_of_the_same_lost_attempts_in_other_orders_do_not_deadlo
         closed = await asyncio.gather(*(record_again(database_dsn, attempts) for _ in range(6)))
     assert sum(closed, Counter[UUID]()) == Counter()
     assert await world.value("select deadlocks from pg_stat_database where datname = current_database()") == 0
-    assert await world.rows_in("delivery_attempts") == 1_600, "theirs and the reaper's"
+    assert await world.rows_in("delivery_attempts") == 1_600, "Expected the workers' attempts plus the reaper's."
 
 
 async def hold_often(dsn: str, claimed: list[ClaimedDelivery]) -> None:
-    """Record failures, holds and the ends of endpoints in an order that has nothing to do with the ids."""
+    """Record failures, holds and 410 responses in random order."""
     database = await Database.connect(dsn, name="holder", size=1)
     world = World.over(database)
     notices = [GONE, held(0.001), LaneNotice(answered=False)]
@@ -470,7 +470,7 @@ async def test_lessons_for_the_same_lanes_in_other_orders_do_not_deadlock(world:
 async def test_a_recorder_waits_for_who_holds_a_delivery_and_then_sees_what_became_of_it(
     world: World, database_dsn: str
 ) -> None:
-    """The token is compared again after the wait, not only before it."""
+    """The token must be compared again after the lock wait."""
     await world.owe(1, await world.add_endpoint())
     claimed = await world.claim_one()
     (other, unused) = await two_workers(database_dsn)
@@ -495,7 +495,7 @@ async def test_a_claimed_delivery_that_nobody_knows_is_lost(world: World) -> Non
 
 @own_database
 async def test_the_closing_updates_of_a_batch_leave_the_indexes_of_receipts_alone(world: World) -> None:
-    """They are HOT: whole pages of receipts close at once, and there is room for one more version of each."""
+    """The updates are HOT, because each page has space for one more version of every receipt on it."""
     await world.owe(300, await world.add_endpoint())
     claimed = (await world.claim(batch=300)).deliveries
     recorded = await world.record(*(attempt(each) for each in claimed))

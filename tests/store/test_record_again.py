@@ -1,4 +1,4 @@
-"""A batch whose answer was lost is recorded again, and reports what its first try did."""
+"""Recording a batch again after a lost response returns the result of the first execution."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ async def link(database_dsn: str) -> AsyncIterator[Link]:
 
 @pytest.fixture
 async def queue(link: Link) -> AsyncIterator[Queue]:
-    """A queue behind the link, whose one connection has prepared its statements."""
+    """Yield a queue that connects through the link, with its statements already prepared."""
     database = await Database.connect(link.dsn, name="t", size=1)
     queue = Queue(database, database)
     await queue.record([])
@@ -39,7 +39,7 @@ async def queue(link: Link) -> AsyncIterator[Queue]:
 
 
 async def twice(link: Link, queue: Queue, batch: Sequence[AttemptRecord]) -> Recorded:
-    """Record a batch whose answer is lost, and then once more."""
+    """Record a batch, drop the response, and record it again."""
     link.lose_next_answer()
     with pytest.raises(StoreUnavailable):
         await queue.record(batch)

@@ -1,4 +1,4 @@
-"""Re-drives: what is sent again, what is not, and what that does to receipts."""
+"""Re-drives and discards: which deliveries they affect, and their effect on receipts."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ async def bulk(
 
 
 async def dead(world: World, *to: UUID, number: int = 1, reason: DeadReason = DeadReason.EXHAUSTED) -> list[UUID]:
-    """So many events whose deliveries have died; answers their receipts."""
+    """Append events whose deliveries are all dead letters, and return their receipt ids."""
     receipts = await world.owe(number, *to)
     claimed = (await world.claim(batch=number * len(to))).deliveries
     assert {each.receipt_id for each in claimed} == set(receipts)
@@ -103,7 +103,7 @@ async def view(world: World, receipt: UUID) -> ReceiptView:
     return shown
 
 
-# One receipt.
+# Re-driving a receipt.
 
 
 async def test_a_dead_letter_is_sent_again_in_a_new_generation_under_the_same_id(
@@ -133,7 +133,7 @@ async def test_a_receipt_closes_right_after_its_redrive_and_says_so(world: World
 
 
 async def test_only_what_is_not_acknowledged_is_sent_again(world: World, redrives: Redrives) -> None:
-    """Of four deliveries one is delivered, one is dead, one waits for its retry, one was never tried."""
+    """The four deliveries are delivered, dead, awaiting a retry, and not yet attempted."""
     lanes = await world.add_endpoints(4)
     (receipt,) = await world.owe(1, *lanes)
     first, second, third = (await world.claim(batch=3)).deliveries
@@ -217,7 +217,7 @@ async def test_a_redrive_names_what_there_is_not(world: World, redrives: Redrive
     assert await world.statuses() == {"dead": 1}
 
 
-# One delivery.
+# Re-driving a delivery.
 
 
 async def test_a_delivered_one_is_sent_once_more_and_its_receipt_is_open_until_its_ack(
@@ -267,7 +267,7 @@ async def test_one_of_an_event_that_was_not_acknowledged_is_not_there(world: Wor
     assert await redrive_delivery(redrives, await world.value("select id from deliveries")) is None
 
 
-# An event that had matched no rule.
+# Unrouted events.
 
 
 async def test_an_event_without_a_route_is_routed_anew_by_the_rules_now_in_force(
@@ -311,7 +311,7 @@ async def test_an_event_without_a_route_that_was_given_up_is_routed_anew_too(wor
     assert (shown.discarded, shown.outcome, shown.expected) == (0, None, 1)
 
 
-@pytest.mark.parametrize("given_up", [False, True], ids=["waiting", "given up"])
+@pytest.mark.parametrize("given_up", [False, True], ids=["waiting", "discarded"])
 async def test_an_event_without_a_route_is_routed_to_a_named_consumer_alone(
     world: World, redrives: Redrives, given_up: bool
 ) -> None:
@@ -333,7 +333,7 @@ async def test_an_event_without_a_route_is_routed_to_a_named_consumer_alone(
 async def test_an_event_without_a_route_stays_one_where_the_named_consumer_does_not_want_it(
     world: World, redrives: Redrives
 ) -> None:
-    """One of other types, and one that was removed; that others want it helps nothing."""
+    """One endpoint subscribes to other types and one was removed. A third, matching endpoint makes no difference."""
     added = event()
     await world.append(added)
     await world.add_endpoint(EndpointConfig(name="a", url="http://h/", event_types=("user.*",)))
@@ -347,13 +347,13 @@ async def test_an_event_without_a_route_stays_one_where_the_named_consumer_does_
     assert await world.rows_in("deliveries") == 0
 
 
-# Many dead letters.
+# Bulk re-drives.
 
 
 async def test_a_bulk_redrive_sends_all_dead_letters_of_the_tenant_and_no_other(
     world: World, redrives: Redrives
 ) -> None:
-    """An empty filter, and another tenant's names, reach nothing of anybody else."""
+    """Neither an empty filter nor another tenant's endpoint name reaches that tenant's dead letters."""
     await world.add_tenant(OTHER, 1)
     mine = await world.add_endpoint(EndpointConfig(name="mine", url="http://h/"))
     theirs = await world.add_endpoint(EndpointConfig(name="theirs", url="http://h/"), tenant=OTHER)
@@ -422,7 +422,7 @@ async def test_call_after_call_takes_the_oldest_until_there_is_no_more(world: Wo
 async def test_events_that_match_no_rule_and_removed_endpoints_do_not_stand_in_the_way_of_others(
     world: World, redrives: Redrives
 ) -> None:
-    """They are the oldest, and more than one call takes."""
+    """They are the oldest dead letters, and there are more of them than the call's limit."""
     gone = await world.add_endpoint()
     await dead(world, gone, number=3)
     await world.endpoints.remove(TENANT, gone)
@@ -471,7 +471,7 @@ async def test_a_bulk_redrive_makes_only_so_many_deliveries_at_once(world: World
     assert await world.rows_in("deliveries") == 9
 
 
-# Giving up.
+# Discards.
 
 
 async def test_a_receipt_closes_incomplete_when_the_last_that_it_is_owed_is_given_up(

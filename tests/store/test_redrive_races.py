@@ -1,4 +1,4 @@
-"""Re-drives and discards beside everything else that changes deliveries: whoever comes first, the counts stay true."""
+"""Receipt counters stay correct when re-drives and discards race with other changes, in either order."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ Work = Callable[[Redrive], Awaitable[object]]
 
 
 async def perform(world: World, work: Work) -> None:
-    """One re-drive or discard, in the transaction of the world's database."""
+    """Run one re-drive or discard on the harness's database."""
 
     async def answered(redrive: Redrive) -> KeptAnswer:
         await work(redrive)
@@ -38,7 +38,7 @@ async def perform(world: World, work: Work) -> None:
 
 
 class Scene:
-    """A receipt with a delivery in each state, and one without a route."""
+    """A receipt with a delivery in each state, and an unrouted receipt."""
 
     def __init__(self, receipt: UUID, unrouted: UUID, leased: ClaimedDelivery, delivered: UUID, lane: UUID) -> None:
         self.receipt = receipt
@@ -49,7 +49,7 @@ class Scene:
 
 
 async def set_up(world: World) -> Scene:
-    """Of five deliveries one is leased (its time is over), one dead, one given up, one waits, one is delivered."""
+    """Create five deliveries: one with an expired lease, and one each dead, discarded, pending and delivered."""
     lanes = [
         await world.add_endpoint(EndpointConfig(name=f"c{place}", url="http://h/", event_types=("never",)))
         for place in range(5)
@@ -123,7 +123,7 @@ OTHERS = (*CHANGES, record_ack, record_burial, reap, claim, remove)
 
 
 async def counts_are_true(world: World) -> None:
-    """What each receipt says of its deliveries is so, and it is open exactly while something of it is owed."""
+    """Assert that each receipt's counters match its deliveries, and that it is open only while one is outstanding."""
     wrong = await world.sql(
         "select r.*, d.* from receipts r cross join lateral ("
         " select count(*) as expected, count(*) filter (where status = 'delivered') as acked,"
@@ -138,7 +138,7 @@ async def counts_are_true(world: World) -> None:
 
 
 async def deliver_all(world: World) -> None:
-    """Let the reaper have its round, and everything that can be delivered be delivered."""
+    """Run the reaper, then deliver everything that can be delivered."""
     await world.queue.reap(batch=100)
     await world.queue.bury_removed(batch=100)
     await world.make_due_again()
@@ -154,7 +154,7 @@ async def deliver_all(world: World) -> None:
 async def test_whoever_comes_first_the_counts_are_true_and_all_that_is_owed_can_be_delivered(
     world: World, first: Callable[[World, Scene], Awaitable[None]], second: Callable[[World, Scene], Awaitable[None]]
 ) -> None:
-    """The second begins while the first has changed everything and not committed yet."""
+    """The second operation starts after the first has made its changes but before it commits."""
     scene = await set_up(world)
     await counts_are_true(world)
 
@@ -198,7 +198,7 @@ async def redrive_before(world: World, until: datetime) -> None:
 async def test_a_bulk_change_leaves_alone_what_dies_once_more_while_it_waits(
     world: World, bulk: Callable[[World, datetime], Coroutine[None, None, None]]
 ) -> None:
-    """Somebody else sends it again, and it dies at once: that is after the moment that the bulk change is about."""
+    """Another session re-drives the delivery and it fails again, after the bulk change's `until`."""
     scene = await set_up(world)
     until = await world.value("select clock_timestamp()")
     (dead,) = await world.sql("select id from deliveries where status = 'dead' and discarded_at is null")
@@ -218,7 +218,7 @@ async def test_a_bulk_change_leaves_alone_what_dies_once_more_while_it_waits(
 
 
 async def test_a_late_outcome_of_the_generation_before_changes_nothing(world: World) -> None:
-    """Its lease was reaped, and the delivery sent for again."""
+    """The lease was reaped and the delivery was re-driven."""
     scene = await set_up(world)
     await reap(world, scene)
     await redrive_receipt(world, scene)
@@ -243,7 +243,7 @@ async def test_an_endpoint_removed_beside_a_redrive_has_what_it_is_owed_buried_a
 async def test_in_a_turmoil_of_all_of_them_nobody_deadlocks_and_no_count_goes_wrong(
     world: World, database_dsn: str
 ) -> None:
-    """Real sessions, each busy with one kind of change until the others are through; a fault of any is a fault."""
+    """Run every kind of change concurrently in real sessions. An error in any of them fails the test."""
     lanes = await world.add_endpoints(3)
     receipts = await world.owe(30, *lanes)
     await world.append(*(event() for _ in range(10)))

@@ -1,4 +1,4 @@
-"""Secrets at rest go over to another key: in batches, side by side, and beside whoever rotates."""
+"""Re-encrypting secrets under a new key: in batches, concurrently, and during rotations."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ BATCH = 3
 
 @pytest.fixture
 async def old(database: Database) -> World:
-    """Ten endpoints and what they sign with, under the old key."""
+    """Create ten endpoints whose secrets are encrypted with the old key."""
     await agree_on_keys(database, OF_OLD)
     world = World.over(database, vault=OF_OLD)
     await world.add_endpoints(10)
@@ -33,12 +33,12 @@ async def old(database: Database) -> World:
 
 
 async def endpoint_of(database: Database, *keys: Secret, name: str) -> UUID:
-    """An endpoint that a process with these keys makes."""
+    """Create an endpoint as a process with these keys would."""
     return await World.over(database, vault=Vault(keys)).add_endpoint(replace(WIDE, name=name))
 
 
 async def walk(database: Database, vault: Vault = OF_BOTH, *, give_up: bool = False) -> Reencrypted:
-    """What the command does, in small batches."""
+    """Run the re-encryption as the command does, in small batches."""
     lost = await agree_on_keys(database, vault, may_lack=Lacking.ALL if give_up else Lacking.SOME)
     return await Walk(Reencryption(database, vault), lost, lambda *_: None, batch=BATCH).run(give_up=give_up)
 

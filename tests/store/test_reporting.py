@@ -1,4 +1,4 @@
-"""The reporting lock: one process holds it at a time, and loses it with its session."""
+"""One process at a time holds the reporting lock, and loses it when its session ends."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ async def test_a_reporter_that_is_cancelled_gives_its_lock_back(world: World, he
         await asyncio.wait([reporter], timeout=10)
     assert reporter.cancelled()
     async with asyncio.timeout(10):
-        while not await reports(other):  # its session ends when it finds that nobody listens
+        while not await reports(other):  # The session ends when the server notices the disconnect.
             pass
 
 
@@ -82,7 +82,7 @@ async def test_a_reporter_that_stands_still_loses_its_lock_and_learns_so(world: 
 
 async def test_the_silence_of_whoever_reports_no_more_is_not_bounded(world: World, health: Health) -> None:
     assert await reports(health)
-    # the pool lends the connection that came back last
+    # The pool hands out the most recently returned connection.
     assert await world.value("show idle_session_timeout") == "0"
 
 

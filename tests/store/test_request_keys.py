@@ -1,4 +1,4 @@
-"""The names of requests that change what waits for a person: twice is once, and the second gets the first's answer."""
+"""Idempotency keys for re-drives and discards: a repeated request does nothing and gets the first response."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def redrives(world: World) -> Redrives:
 
 @pytest.fixture
 async def delivery(world: World) -> UUID:
-    """A dead letter."""
+    """Create a dead letter and return its id."""
     await world.owe(1, await world.add_endpoint())
     claimed = await world.claim_one()
     await world.record(attempt(claimed, DeliveryMove.BURY, dead=DeadReason.EXHAUSTED))

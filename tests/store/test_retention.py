@@ -1,4 +1,4 @@
-"""Retention: events go with all that belongs to them once their windows are over, and nothing that is owed does."""
+"""Retention removes expired events with their dependent rows, and never removes outstanding deliveries."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def today() -> date:
 
 
 async def run(retention: Retention) -> list[tuple[Pruned, int, int]]:
-    """One round over everything old; answers what came of each day."""
+    """Run one full retention round and return (result, removed, kept) for each day."""
     while (await retention.expire_dead_letters(DEAD, batch=100)).dead_letters:
         pass
     found = []
@@ -50,7 +50,7 @@ async def run(retention: Retention) -> list[tuple[Pruned, int, int]]:
 
 
 async def sweep(retention: Retention, *, batch: int = 100) -> None:
-    """Remove everything that pruned days have left."""
+    """Remove the rows that pruned days left behind."""
     for old in await retention.days_to_sweep():
         after = None
         while (swept := await retention.sweep(old, after=after, batch=batch)).reached is not None:
@@ -59,21 +59,21 @@ async def sweep(retention: Retention, *, batch: int = 100) -> None:
 
 
 async def delivered(world: World, *to: UUID, days: int, number: int = 1) -> list[UUID]:
-    """Events that everybody had got so many days ago."""
+    """Create events that were fully delivered `days` ago."""
     receipts = await world.owe(number, *(to or [await world.add_endpoint()]))
     await world.record(*(attempt(each) for each in (await world.claim()).deliveries))
     return await age(world.database, receipts, days)
 
 
 async def dead(world: World, *, days: int) -> UUID:
-    """An event that is a dead letter for so many days."""
+    """Create an event that has been a dead letter for `days`."""
     (receipt,) = await world.owe(1, await world.add_endpoint())
     await world.record(attempt(await world.claim_one(), DeliveryMove.BURY, dead=DeadReason.EXHAUSTED))
     return (await age(world.database, [receipt], days))[0]
 
 
 async def left(world: World) -> dict[str, int]:
-    """How many rows there are of what an event is made of."""
+    """Count the rows in each table that holds part of an event."""
     tables = ("journal", "receipts", "deliveries", "past_generations")
     return {table: await world.rows_in(table) for table in tables}
 
@@ -110,7 +110,7 @@ async def test_verify_names_how_many_positions_were_pruned(world: World, retenti
 
 
 async def test_an_event_is_kept_for_its_window_from_its_closing_on(world: World, retention: Retention) -> None:
-    """It was owed for long, and delivered yesterday."""
+    """The event is old, but its receipt closed yesterday."""
     (receipt,) = await delivered(world, days=40)
     await world.sql("update deliveries set acked_at = now(); ")
     await world.sql("update receipts set closed_at = now() - interval '1 day' where id = $1", receipt)
@@ -169,12 +169,12 @@ async def test_a_dead_letter_that_expires_leaves_its_receipt_open_while_another_
 
 
 async def test_a_dead_letter_that_is_being_sent_again_does_not_expire(world: World) -> None:
-    """The pruning found it dead, and waits for the re-drive that holds it."""
+    """Expiry finds the delivery dead, then waits for the re-drive that has locked it."""
     receipt = await dead(world, days=91)
     (delivery,) = (row[0] for row in await world.sql("select id from deliveries"))
 
     async def expired() -> tuple[int, ...]:
-        async with world.database.connection() as connection:  # without the bound on its waits
+        async with world.database.connection() as connection:  # Bypass the lock timeout.
             return tuple(await connection.fetchrow("select * from expire_dead_letters($1, 10)", DEAD) or ())
 
     async with world.database.transaction() as connection:
@@ -218,7 +218,7 @@ async def test_what_a_sibling_of_an_expired_dead_letter_was_delivered_lately_kee
 
 
 async def test_of_a_day_only_what_must_stay_is_left(world: World, retention: Retention) -> None:
-    """A day that holds what is owed or may be sent again is not dropped, and what is over goes from it."""
+    """The day is not dropped while it has outstanding or re-drivable deliveries, but its expired events are removed."""
     lane = await world.add_endpoint()
     receipts = await world.owe(5, lane)
     claimed = (await world.claim()).deliveries
@@ -285,7 +285,7 @@ async def test_a_void_event_stays_while_its_sender_may_repeat_it_and_goes_then(
 
 
 async def test_a_day_stays_while_a_name_that_is_in_force_leads_to_it(world: World, retention: Retention) -> None:
-    """The event's day is due to go, and its sender's name is not over."""
+    """The day is past retention, but the idempotency key has not expired."""
     addition = event(to=[await world.add_endpoint()], key=named("K"))
     await world.append(addition)
     await world.record(attempt(await world.claim_one()))
@@ -330,7 +330,7 @@ async def test_what_deliveries_were_before_goes_with_them(world: World, retentio
 
 
 async def test_a_database_in_every_state_is_right_after_years(world: World, retention: Retention) -> None:
-    """Everything that could have an end has had it, and what is owed is all that is left."""
+    """Only events with outstanding deliveries remain."""
     await in_every_state(world)
     await discard(world)
     for day in {row[0] for row in await world.sql("select day from journal")}:
@@ -346,7 +346,7 @@ async def test_a_database_in_every_state_is_right_after_years(world: World, rete
 async def test_a_state_in_the_middle_of_pruning_is_right_and_the_next_run_goes_on_from_it(
     world: World, retention: Retention
 ) -> None:
-    """As after a kill -9 between any two transactions, with batches of one row."""
+    """Simulate a kill -9 between transactions, with batches of one row."""
     await delivered(world, days=40, number=3)
     (day,) = await retention.days_to_prune(DELIVERED)
     await retention.prune_day(day, DELIVERED)
@@ -364,7 +364,7 @@ async def test_a_state_in_the_middle_of_pruning_is_right_and_the_next_run_goes_o
 async def test_a_session_that_dies_in_the_middle_of_a_step_leaves_everything_as_it_was(
     world: World, retention: Retention, database_dsn: str
 ) -> None:
-    """As after a kill -9: after all that the step does, and before its commit."""
+    """Simulate a kill -9 just before the step commits."""
     await delivered(world, days=40, number=3)
     await dead(world, days=40)
     (day,) = await retention.days_to_prune(DELIVERED)
@@ -398,7 +398,7 @@ async def test_a_verification_beside_retention_finds_everything_right(world: Wor
 
 
 async def test_a_sweep_takes_about_as_many_rows_as_it_is_told_to(world: World, retention: Retention) -> None:
-    """A receipt counts as many as it has deliveries."""
+    """A receipt counts as one row per delivery."""
     await delivered(world, *await world.add_endpoints(4), days=40, number=3)
     (day,) = await retention.days_to_prune(DELIVERED)
     await retention.prune_day(day, DELIVERED)
@@ -419,7 +419,7 @@ async def test_another_session_that_prunes_the_day_is_left_to_it(world: World, r
 async def test_a_day_that_is_being_read_is_left_alone_at_once(
     world: World, retention: Retention, database_dsn: str
 ) -> None:
-    """It waits for no lock behind a long read, so nobody waits behind it."""
+    """Pruning does not wait for a lock behind a long read, so no other session queues behind it."""
     await delivered(world, days=40)
     (day,) = await retention.days_to_prune(DELIVERED)
     reader = await asyncpg.connect(database_dsn)
@@ -434,7 +434,7 @@ async def test_a_day_that_is_being_read_is_left_alone_at_once(
 
 
 async def test_a_redrive_that_is_under_way_keeps_its_event(world: World, retention: Retention) -> None:
-    """It has read the event, so the day is in use; and once it has committed, the event is owed."""
+    """The open re-drive locks the day. After it commits, the event has an outstanding delivery."""
     (receipt,) = await delivered(world, days=40)
     (day,) = await retention.days_to_prune(DELIVERED)
     (delivery,) = (row[0] for row in await world.sql("select id from deliveries"))
@@ -450,14 +450,14 @@ async def test_a_redrive_that_is_under_way_keeps_its_event(world: World, retenti
 async def test_what_was_sent_again_after_the_first_look_at_its_day_is_seen_in_the_last(
     world: World, retention: Retention
 ) -> None:
-    """The pruning is held up between the two; the re-drive begins and commits in that time."""
+    """Pruning is blocked between its two checks while the re-drive starts and commits."""
     (receipt,) = await delivered(world, days=40)
     (day,) = await retention.days_to_prune(DELIVERED)
     (delivery,) = (row[0] for row in await world.sql("select id from deliveries"))
     prune = "select * from prune_journal_day($1, $2, $3, $4)"
 
     async def pruned() -> None:
-        async with world.database.connection() as connection:  # without the bound on its waits
+        async with world.database.connection() as connection:  # Bypass the lock timeout.
             await connection.execute(prune, day, ids.first_of(day), ids.last_of(day), DELIVERED)
 
     async with world.database.transaction() as holding:
@@ -473,7 +473,7 @@ async def test_what_was_sent_again_after_the_first_look_at_its_day_is_seen_in_th
 
 
 async def test_what_went_can_not_be_sent_again(world: World, retention: Retention) -> None:
-    """Its delivery and its receipt are there for a moment longer than its event."""
+    """The delivery and the receipt briefly outlive their event."""
     (receipt,) = await delivered(world, days=40)
     (day,) = await retention.days_to_prune(DELIVERED)
     await retention.prune_day(day, DELIVERED)
@@ -499,7 +499,7 @@ async def test_a_day_of_which_much_stays_is_looked_at_again_later(world: World, 
 async def test_days_of_attempts_are_dropped_the_oldest_first_and_today_never(
     world: World, retention: Retention
 ) -> None:
-    """Nothing was written for long, and every day with anything in it is over."""
+    """Nothing has been written recently, so every day that has data is past retention."""
     for days in (40, 32, 31, 30):
         await make_day(world.database, "delivery_attempts", today() - timedelta(days=days))
     dropped = []
@@ -524,7 +524,7 @@ async def test_days_are_found_by_what_they_hold_whatever_they_are_called(world: 
 
 
 async def shown(world: World) -> list[UUID]:
-    """Every receipt, as history lists them."""
+    """Return all receipt ids, in the order of the history list."""
     page = await History(world.database).receipts(TENANT, ReceiptFilter(), limit=100)
     return [each.id for each in page.items]
 
@@ -532,7 +532,7 @@ async def shown(world: World) -> list[UUID]:
 async def test_events_that_no_day_took_are_taken_listed_and_moved_and_go_when_they_are_over(
     world: World, retention: Retention
 ) -> None:
-    """No maintenance ran until there was no partition for today, ten events came, and it runs again."""
+    """Ten events arrive while today has no partition, and then maintenance runs."""
     await world.sql(f"drop table journal_{today():%Y%m%d}")
     receipts = await world.owe(10, await world.add_endpoint())
     assert await world.rows_in("journal_default") == 10
@@ -544,7 +544,6 @@ async def test_events_that_no_day_took_are_taken_listed_and_moved_and_go_when_th
 
 
 async def test_old_events_that_no_day_took_are_pruned_like_others(world: World, retention: Retention) -> None:
-    """Retention sees those rows."""
     (receipt,) = await delivered(world, days=40)
     day = ids.day_of(receipt)
     await world.sql(f"alter table journal detach partition journal_{day:%Y%m%d}")
@@ -558,7 +557,7 @@ async def test_old_events_that_no_day_took_are_pruned_like_others(world: World, 
 
 
 async def test_a_table_of_a_days_name_does_not_keep_the_day_from_being_made(world: World) -> None:
-    """Somebody has detached the partition, to look at it or to keep it."""
+    """An operator detached the partition to inspect or archive it."""
     tomorrow = today() + timedelta(days=1)
     await world.sql(f"alter table journal detach partition journal_{tomorrow:%Y%m%d}")
     assert await Health(world.database).ensure_partitions(14) == 1

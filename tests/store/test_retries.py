@@ -1,4 +1,4 @@
-"""When what failed is due again, as the database has it: spread, never absurd, never before the endpoint asked."""
+"""Stored retry times are jittered, bounded, and never earlier than Retry-After."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ FAILED = 5_000
 
 
 def planned(claimed: ClaimedDelivery, retry: RetryPolicy, *headers: tuple[str, str]) -> float:
-    """The wait that a 503 leads to."""
+    """Return the retry delay for a 503 response."""
     judgement = judge(
         SendFacts(503, headers=headers),
         ack=AckMode.RESPONSE,
@@ -38,7 +38,7 @@ def planned(claimed: ClaimedDelivery, retry: RetryPolicy, *headers: tuple[str, s
 
 
 async def fail_together(world: World, *headers: tuple[str, str], round_: int) -> list[float]:
-    """Have 5,000 deliveries fail in one moment of that round; answers after how many seconds each is due again."""
+    """Fail 5,000 deliveries at once, and return each due time in seconds after the earliest one."""
     await world.owe(FAILED, await world.add_endpoint())
     claimed = (await world.claim(batch=FAILED)).deliveries
     rounds = [each._replace(generation_attempt=round_) for each in claimed]
@@ -48,7 +48,7 @@ async def fail_together(world: World, *headers: tuple[str, str], round_: int) ->
 
 
 async def test_five_thousand_that_failed_together_come_back_apart(world: World) -> None:
-    """At 64 s they are spread over 25 s, to the microsecond."""
+    """A 64-second delay is spread over 25 seconds, with microsecond resolution."""
     offsets = await fail_together(world, round_=6)
     assert 0.95 * 64 * 0.4 <= max(offsets) <= 64 * 0.4
     assert max(Counter(map(int, offsets)).values()) < 2 * FAILED / (64 * 0.4)
@@ -58,7 +58,7 @@ async def test_five_thousand_that_failed_together_come_back_apart(world: World) 
 async def test_five_thousand_that_were_told_the_same_retry_after_come_back_apart_and_not_before_it(
     world: World,
 ) -> None:
-    """60 s and up to a fifth more."""
+    """The delay is 60 seconds plus up to 20 percent."""
     before = await world.value("select now()")
     offsets = await fail_together(world, ("retry-after", "60"), round_=1)
     assert 0.95 * 60 * 0.2 <= max(offsets) <= 60 * 0.2
@@ -82,7 +82,7 @@ async def test_a_retry_after_a_thousand_attempts_is_due_within_the_longest_delay
 
 
 async def test_the_longest_delay_that_a_rule_may_name_is_a_sane_instant(world: World) -> None:
-    """A week, and its jitter of the most that a setting allows."""
+    """Use a one-week delay with the maximum jitter."""
     policy = RetryPolicy(1000, base_seconds=24 * HOUR, max_seconds=168 * HOUR, window_seconds=90 * 24 * HOUR, jitter=1)
     await world.owe(1, await world.add_endpoint())
     claimed = (await world.claim_one())._replace(generation_attempt=999)

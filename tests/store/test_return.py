@@ -1,4 +1,4 @@
-"""What goes back to its lane: handed back, reaped, or buried with its endpoint."""
+"""Releasing and reaping leases, and dead-lettering the deliveries of removed endpoints."""
 
 from __future__ import annotations
 

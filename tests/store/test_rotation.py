@@ -1,4 +1,4 @@
-"""Claims rotate: every lane gets its turn, whatever the others hold, and whether or not deliveries are named by id."""
+"""Claims visit endpoints round-robin, regardless of their backlogs and of whether deliveries are claimed by id."""
 
 from __future__ import annotations
 
@@ -16,30 +16,28 @@ from tests.store import bulk
 from tests.store.world import World, lanes_of
 
 OPEN_LANES = 64
-"""How many open lanes one claim visits."""
+"""Maximum number of open endpoints that one claim visits."""
 
 LANES = 512
-"""How many lanes of any kind one claim visits."""
+"""Maximum number of endpoints, open or blocked, that one claim visits."""
 
 
 async def add_lanes(world: World, number: int, *, max_in_flight: int = 5_000) -> list[UUID]:
-    """So many lanes, in order."""
     async with world.database.connection() as connection:
         return await bulk.add_lanes(connection, number, max_in_flight=max_in_flight)
 
 
 async def owe(world: World, rows: int, lanes: list[UUID], *, last_lanes_share: float = 0.0) -> None:
-    """So many deliveries, due now, to these lanes in turn."""
+    """Add due deliveries, assigned to the endpoints in turn."""
     async with world.database.connection() as connection:
         await bulk.owe(connection, rows, lanes, last_lanes_share=last_lanes_share)
 
 
-either_way = pytest.mark.parametrize("by_ids", [False, True], ids=["of everything", "of what was announced"])
-"""A claim of everything, and one of everything that is pending, by its ids."""
+either_way = pytest.mark.parametrize("by_ids", [False, True], ids=["full claim", "by ids"])
 
 
 async def one_claim(world: World, by_ids: bool, **how: Any) -> Claim:
-    """One claim, by the ids of all that is pending if so."""
+    """Run one claim. If `by_ids` is true, announce every pending delivery."""
     if not by_ids:
         return await world.claim(**how)
     rows = await world.sql("select id from deliveries where status = 'pending'")
@@ -47,7 +45,7 @@ async def one_claim(world: World, by_ids: bool, **how: Any) -> Claim:
 
 
 async def claims(world: World, *, batch: int, by_ids: bool = False) -> AsyncIterator[Claim]:
-    """Claims, each going on where the last one ended, until a claim that saw every lane took nothing."""
+    """Yield consecutive claims until one visits every endpoint and takes nothing."""
     claim = await one_claim(world, by_ids, batch=batch)
     while claim.deliveries or claim.resume_after != FIRST_LANE:
         yield claim

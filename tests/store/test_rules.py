@@ -1,4 +1,4 @@
-"""The rules as a gateway reads them: once all of them, and then what changed, always as of one moment."""
+"""Gateways load the routing rules once, then apply changes. Every snapshot is consistent."""
 
 from __future__ import annotations
 
@@ -30,9 +30,9 @@ def routed(snapshot: Snapshot, event_type: str = "a", tenant: str = TENANT) -> l
 
 @pytest.fixture
 def whole_readings(monkeypatch: pytest.MonkeyPatch) -> list[Database]:
-    """An entry for each time that all rules were read."""
+    """Return a list that gains an entry each time all rules are loaded."""
     seen: list[Database] = []
-    read = routing_rules._whole  # what is to be counted is inside
+    read = routing_rules._whole  # Full loads are not visible through the public API.
 
     async def counted(database: Database, page_size: int) -> Snapshot:
         seen.append(database)
@@ -86,7 +86,7 @@ async def test_nothing_that_changed_leaves_everything_as_it_was(world: World, wh
 async def test_a_change_that_is_not_on_record_has_all_rules_read_anew(
     world: World, whole_readings: list[Database]
 ) -> None:
-    """As by a process of the version before, while Relay is upgraded."""
+    """During an upgrade, a process of the previous version changes rules this way."""
     known = await world.endpoints.snapshot()
 
     await world.add_endpoint(named("new"))
@@ -98,11 +98,11 @@ async def test_a_change_that_is_not_on_record_has_all_rules_read_anew(
 
 
 async def test_a_version_of_the_same_number_that_is_another_one_has_all_rules_read_anew(world: World) -> None:
-    """As after a failover that lost the last change, and one more was made since."""
+    """This happens when a failover loses the last change and another one is made afterward."""
     lost = await world.add_endpoint(named("lost"))
     known = await world.endpoints.snapshot()
 
-    # what the other server has: that endpoint never was, another change bears its number
+    # Simulate the new primary: the endpoint never existed, and another change has its version number.
     await world.sql("delete from endpoint_state where endpoint_id = $1", lost)
     await world.sql("delete from endpoints where id = $1", lost)
     await world.sql("delete from rule_changes where version = $1", known.versions.rules)
@@ -123,7 +123,7 @@ async def test_versions_that_went_back_have_all_rules_read_anew(world: World) ->
 
 
 class Interrupted(Database):
-    """The same database, with something done before a connection is borrowed for the n-th time."""
+    """A database that runs an action just before the nth connection is borrowed."""
 
     def __init__(self, inner: Database, before: int, happens: Callable[[], Awaitable[object]]) -> None:
         self._inner = inner
@@ -140,7 +140,7 @@ class Interrupted(Database):
 
 
 async def test_what_changes_while_the_pages_are_read_is_in_the_answer(world: World) -> None:
-    """Pages of one: once the first two are read, what was on them changes and goes, and something comes."""
+    """With one rule per page, change and remove the first two rules after they are read, and add another."""
     first, second = [await world.add_endpoint(named(name)) for name in ("first", "second")]
     await world.add_endpoint(named("third"))
 

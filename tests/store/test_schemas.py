@@ -1,4 +1,4 @@
-"""The catalogue: written once, seen by its own tenant, and known by its version."""
+"""The schema catalog: schemas are immutable, scoped to a tenant, and versioned."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The days of the signals: each made of all its minutes, whatever happens meanwhile, and kept while it counts."""
+"""Rolling per-minute signals up into days, and pruning them."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ async def today(world: World) -> date:
 
 
 async def commit(world: World, at: datetime, seconds: float, number: int = 100) -> None:
-    """So many commits of one minute, each of which took so long."""
+    """Record `number` commits in one minute, each taking `seconds`."""
     counts = [0] * signals.BUCKETS
     counts[signals.bucket_of(seconds)] = number
     await world.sql("insert into commit_minutes values ($1, $2, $3)", at, number, counts)
@@ -71,7 +71,7 @@ async def test_a_day_that_is_not_over_is_not_made(world: World, days: SignalDays
 
 
 async def test_a_day_of_which_a_minute_came_late_is_made_anew(world: World, days: SignalDays) -> None:
-    """A worker that adds after midnight, an end in between, a clock that was set back: what is there counts, once."""
+    """Minutes can arrive late after midnight, a restart or a clock reset. Each must count exactly once."""
     await commit(world, await yesterday_at(world, 12), 0.010)
     await days.condense()
     await commit(world, await yesterday_at(world, 23, 59), 0.100)
@@ -129,7 +129,7 @@ async def test_what_is_normal_of_commits_is_read_of_the_days_before(world: World
 
 
 async def letters_of(world: World, ago: int, quarters: dict[int, int], consumer: str = "consumer-0") -> None:
-    """Dead letters of a consumer, in quarters of an hour of the day so long ago."""
+    """Record dead letters in the given 15-minute intervals of the day `ago` days back."""
     for quarter, number in quarters.items():
         at = await yesterday_at(world, 0, 15 * quarter + 7, ago=ago)
         await world.sql(
@@ -154,7 +154,7 @@ async def test_a_days_quarters_of_an_hour_without_dead_letters_count_as_well(
 async def test_days_without_dead_letters_are_normal_days_of_a_consumer(world: World, store: Signals) -> None:
     await world.add_endpoints(1)
     for table, column in (("endpoints", "created_at"), ("tenants", "created_at"), ("schema_migrations", "applied_at")):
-        await world.sql(f"update {table} set {column} = now() - interval '8 days'")  # noqa: S608 # the tests' own
+        await world.sql(f"update {table} set {column} = now() - interval '8 days'")  # noqa: S608 - test constants
     await world.sql(
         "insert into dead_letter_days select $1, (now() at time zone 'UTC')::date - ago, 'consumer-0', 90, 2, 8"
         " from generate_series(1, 2) ago",
@@ -186,7 +186,7 @@ async def test_the_oldest_open_receipt_of_each_stretch_is_kept_whoever_looks_and
         for row in await world.sql("select tenant, oldest from open_receipt_days")
     }
     assert 400 <= max(rows[TENANT]) < 460
-    # a stretch may have ended while this went on
+    # An interval may have ended during the test.
     assert len(rows[TENANT]) <= 2
     assert set(rows[""]) == {0.0}
     assert {len(row["oldest"]) for row in await world.sql("select oldest from open_receipt_days")} == {
@@ -202,7 +202,7 @@ async def test_what_is_normal_of_open_receipts_counts_the_stretches_in_which_non
     found = "array_fill(70::real, array[72]) || array_fill(null::real, array[216])"
     for tenant, oldest in (("", looked), (TENANT, found)):
         await world.sql(
-            f"insert into open_receipt_days select $1, (now() at time zone 'UTC')::date - ago, {oldest}"  # noqa: S608 # the tests own
+            f"insert into open_receipt_days select $1, (now() at time zone 'UTC')::date - ago, {oldest}"  # noqa: S608 - test constants
             " from generate_series(1, 4) ago",
             tenant,
         )
@@ -218,11 +218,11 @@ async def test_of_a_tenant_that_is_removed_nothing_is_left(world: World, days: S
     await world.sql("insert into open_receipt_days values ($1, now()::date, '{1}')", OTHER)
     issuer = Issuer(world.database, world.vault).by(Author("key:ops", TENANT, new_id()))
     await issuer.remove_tenant(OTHER, seen=await world.value("select credentials from versions"))
-    # somebody was just adding up
+    # Simulate a concurrent aggregation.
     await world.sql("insert into dead_letter_minutes values ($1, now(), 'x', 'exhausted', 1)", OTHER)
     await days.forget(batch=100)
     for table in ("dead_letter_minutes", "dead_letter_days", "open_receipt_days", "acks_counted"):
-        rows = await world.sql(f"select tenant from {table}")  # noqa: S608 # a table's name, from above
+        rows = await world.sql(f"select tenant from {table}")  # noqa: S608 - table names from above
         assert OTHER not in {row["tenant"] for row in rows}
     assert await world.rows_in("dead_letter_minutes") == 1
 

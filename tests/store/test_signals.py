@@ -1,4 +1,4 @@
-"""The signals as they are read: exact, of one tenant, and cheap."""
+"""Reading signals: values are exact and scoped to one tenant."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def redrives(world: World) -> Redrives:
 
 
 async def inflow(store: Signals, tenant: str = TENANT) -> dict[str, Mapping[DeadReason, int]]:
-    """The dead letters of the last quarter of an hour, by consumer and reason."""
+    """Return the dead letters of the last 15 minutes by endpoint and reason."""
     return {each.consumer: each.reasons for each in (await store.read(tenant)).inflow if each.letters}
 
 
@@ -220,7 +220,7 @@ _PRESET = "update endpoints set retry = jsonb_build_object('preset', 'patient') 
 async def test_the_signal_and_the_gauge_agree_on_what_is_open(
     world: World, store: Signals, changes: list[str], *, counts: bool
 ) -> None:
-    """The rule stands in `oldest_open` and in `measure_queue`."""
+    """The same rule is implemented in `oldest_open` and `measure_queue`."""
     lanes = await world.add_endpoints(2)
     for lane, hours in zip(lanes, (2, 1), strict=True):
         (receipt,) = await world.owe(1, lane)
@@ -286,7 +286,7 @@ async def test_a_pace_of_more_than_is_counted_is_told_by_the_time_that_those_too
         2 * MOST_ACCEPTED,
     )
     read = await store.read(TENANT)
-    # over the whole minute they would be 33 a second; the pace falls for as long as the reading is held up
+    # Averaged over the whole minute, the rate would be 33 per second. It drops if the read is delayed.
     assert 100 < read.accepted_per_second < 2500, lane
 
 
@@ -341,11 +341,11 @@ select result from void_events($1::uuid[], pg_current_wal_insert_lsn(),
 """
 
 
-@pytest.mark.parametrize("is_added_up", [False, True], ids=["noted", "added up"])
+@pytest.mark.parametrize("is_added_up", [False, True], ids=["noted", "aggregated"])
 async def test_an_event_that_is_void_is_no_dead_letter_and_one_that_is_revived_is(
     world: World, store: Signals, is_added_up: bool
 ) -> None:
-    """No endpoint wants it, and no quorum has it."""
+    """The event is unrouted and was not confirmed by the quorum."""
     await world.append(event(to=()))
     if is_added_up:
         await store.add_up_dead_letters()

@@ -1,4 +1,4 @@
-"""Many processes append, claim and record at once, and nothing is lost, doubled or stuck.
+"""Several processes append, claim and record concurrently without losing, duplicating or stranding anything.
 
 `RELAY_TEST_SOAK_SECONDS` sets the length of the slow variant. `make soak` sets it to a minute.
 """
@@ -26,7 +26,7 @@ ROOT = Path(__file__).parents[2]
 
 
 async def play(role: str, dsn: str, seconds: float) -> int:
-    """Run one process to its end; answers its count."""
+    """Run one worker process to completion and return its count."""
     process = await asyncio.create_subprocess_exec(
         sys.executable,
         "-m",
@@ -49,7 +49,7 @@ async def play(role: str, dsn: str, seconds: float) -> int:
 
 
 async def verify_again_and_again(world: World) -> None:
-    """Verify until cancelled, while everything moves. Raises `AssertionError` with what is wrong."""
+    """Verify repeatedly until canceled. Raise `AssertionError` on any violation."""
     while True:
         found = await verified(world, window=1_000)
         assert found.ok, found

@@ -1,10 +1,8 @@
-"""The house's rules for SQL, held for every statement: named, described, used, fenced."""
+"""Rules for every SQL statement: it is named, documented, used, and fenced where necessary."""
 
 from __future__ import annotations
 
 import re
-from importlib.resources import files
-from pathlib import Path
 
 import asyncpg
 import pytest
@@ -20,25 +18,25 @@ FUNCTIONS = {name: name for name in ("append_events", "record_outcomes", "void_e
     name: name for name in ("expire_dead_letters", "sweep_pruned_day")
 }
 
-# What becomes of a delivery that nobody has claimed. Everything else that changes deliveries comes after a claim.
+# Writes to deliveries that need no lease token, with the reason. All other writes follow a claim and must be fenced.
 BEFORE_ANY_CLAIM = {
     "claim_due": "is the claim",
-    "append_events": "makes the deliveries",
-    "void_events": "takes back what was not sent, and the lease with it",
-    "bury_removed": "takes only what is pending",
-    "ack_deliveries": "is the endpoint's word, whoever holds the delivery: it takes the lease, and leaves its token",
-    "reconcile": "takes only what was received, which nobody holds",
-    "redrive_deliveries": "leaves alone what is held under a lease",
-    "owe_anew": "makes the deliveries of what had none",
-    "discard_deliveries": "takes only what is dead",
-    "expire_dead_letters": "takes only what is dead",
-    "sweep_pruned_day": "leaves alone what is owed",
-    "reap_expired": "takes only leases that have run out, by the database's clock",
+    "append_events": "creates the deliveries",
+    "void_events": "cancels unsent deliveries and their leases",
+    "bury_removed": "changes only pending deliveries",
+    "ack_deliveries": "applies regardless of the lease: it ends the lease and keeps the token",
+    "reconcile": "changes only received deliveries, which have no lease",
+    "redrive_deliveries": "skips leased deliveries",
+    "owe_anew": "creates deliveries for unrouted events",
+    "discard_deliveries": "changes only dead deliveries",
+    "expire_dead_letters": "changes only dead deliveries",
+    "sweep_pruned_day": "skips outstanding deliveries",
+    "reap_expired": "changes only leases that have expired by the database's clock",
 }
 
 
 def body(statement: Statement) -> str:
-    """The text of a statement, or of the last migration that makes the function that it calls."""
+    """Return the statement's SQL, or the last migration that defines the function that it calls."""
     if statement.name not in FUNCTIONS:
         return statement.text
     migrations = (STORE / "migrations").glob("*.sql")
@@ -47,7 +45,6 @@ def body(statement: Statement) -> str:
 
 
 def writes_deliveries(statement: Statement) -> bool:
-    """Whether the statement changes rows of `deliveries`."""
     return bool(re.search(r"\b(?:update|insert into|delete from) deliveries\b", body(statement)))
 
 
@@ -110,18 +107,20 @@ def test_statements_that_serve_a_user_name_the_tenant() -> None:
     of_all_days |= {"lately_removed_tenants"}
     about_nobody |= of_all_who_share_the_journal | of_all_days
     files_for_users = (
-        "signals",
-        "endpoints",
-        "endpoint_health",
-        "receipts",
-        "history",
-        "dead_letters",
-        "redrive",
-        "request_keys",
-        "credentials",
+        "auth/audit.sql",
+        "auth/credentials.sql",
+        "dead_letters/idempotency.sql",
+        "dead_letters/listing.sql",
+        "dead_letters/redrive.sql",
+        "endpoints/config.sql",
+        "endpoints/health.sql",
+        "history/listing.sql",
+        "history/receipts.sql",
+        "history/signals.sql",
+        "journal/schemas.sql",
     )
-    for file in (f"{name}.sql" for name in (*files_for_users, "schemas", "audit")):
-        text = files("relay.store").joinpath("sql", file).read_text(encoding="utf-8")
+    for file in files_for_users:
+        text = (STORE / file).read_text(encoding="utf-8")
         nameless = {each.name for each in statements.parse(text) if not re.search(r"\btenant\b", each.text)}
         assert nameless <= about_nobody | about_a_tenant_itself | in_a_function_that_is_told | after_what_was_found
 
@@ -138,7 +137,7 @@ def test_a_statement_without_its_lines_is_refused() -> None:
 
 
 def test_a_file_of_statements_holds_nothing_but_statements() -> None:
-    for path in sorted(Path(STORE / "sql").iterdir()):
+    for path in statements.statement_files():
         text = path.read_text()
         named = len(re.findall(r"^-- name: ", text, re.MULTILINE))
         assert named == len(statements.parse(text)) == len(re.findall(r";$", text, re.MULTILINE))

@@ -1,4 +1,4 @@
-"""The journal followed by its positions: nothing is missed, and nothing told twice, however appends come together."""
+"""Following the journal by position returns every event exactly once, even with concurrent appends."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ async def test_what_came_in_is_told_in_the_order_of_its_positions(world: World, 
 
 @own_database
 async def test_a_position_that_commits_late_is_not_jumped_over(world: World, tail: Tail, database_dsn: str) -> None:
-    """Whoever comes after it waits for it, so nobody sees a later position before."""
+    """Later appends wait for it, so no reader sees a later position first."""
     late, soon = event(), event()
     versions = await world.versions()
     connection = await asyncpg.connect(database_dsn)
@@ -155,7 +155,7 @@ async def test_a_look_says_which_events_are_for_the_consumer_that_it_names(world
 
 
 async def rows_read(world: World, table: str, statement: str, *arguments: object) -> int:
-    """How many rows of a table a statement looks at."""
+    """Count the rows of a table that the statement examines."""
 
     def below(node: dict[str, Any]) -> int:
         own = (node["Actual Rows"] + node.get("Rows Removed by Filter", 0)) * node["Actual Loops"]

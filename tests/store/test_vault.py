@@ -1,4 +1,4 @@
-"""The vault: sealed under the newest key, opened by any."""
+"""The vault encrypts with the newest key and decrypts with any key."""
 
 from __future__ import annotations
 

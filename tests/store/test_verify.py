@@ -1,4 +1,4 @@
-"""The verification of a healthy database: every state is accounted for, and so is what was pruned."""
+"""Verifying a healthy database accounts for every state and for pruned events."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ pytestmark = reuse_database
 
 EMPTY = Verification(Tally(), (), (), 0)
 LAST = EVENTS + VOID - 3
-"""The last position of the partition that all are in but the other tenant's three."""
+"""The last position in the default tenant's partition, which has all events except the other tenant's three."""
 
 
 async def test_an_empty_journal_is_right(world: World) -> None:
@@ -123,7 +123,7 @@ async def test_an_event_that_was_pruned_while_it_was_owed_is_not_accounted_for(w
 
 
 async def test_a_plan_that_knows_nothing_of_the_rows_takes_no_longer(world: World) -> None:
-    """Without statistics a join may be planned for one row; ten thousand by ten thousand would take minutes."""
+    """Without statistics, a join may be planned for one row. A 10,000 by 10,000 nested loop would take minutes."""
     async with world.database.connection() as connection:
         lanes = await bulk.add_lanes(connection, 3)
         await bulk.owe(connection, 10_000, lanes)
@@ -165,14 +165,14 @@ async def test_a_walk_writes_nothing(world: World) -> None:
 
 
 async def written(world: World) -> int:
-    """How many rows of Relay's tables this database has inserted, updated or deleted so far."""
+    """Count the rows inserted, updated or deleted in this database so far."""
     await world.sql("select pg_stat_force_next_flush()")
     rows = await world.value("select sum(n_tup_ins + n_tup_upd + n_tup_del)::bigint from pg_stat_user_tables")
     return int(rows)
 
 
 async def prune_events(world: World, partition: int, first: int, last: int) -> None:
-    """Drop events and record that, as retention does, leaving what hung on them for later."""
+    """Delete events and record the range, as retention does, leaving their dependent rows."""
     await world.sql(
         "with pruned as (delete from journal where partition = $1 and number between $2 and $3 returning day, number)"
         " insert into pruned_ranges (day, partition, first, last)"
@@ -184,11 +184,11 @@ async def prune_events(world: World, partition: int, first: int, last: int) -> N
 
 
 async def prune(world: World, partition: int, first: int, last: int) -> None:
-    """Drop events with all that hung on them."""
+    """Delete events and all their dependent rows."""
     await prune_events(world, partition, first, last)
     gone = "not exists (select from journal j where j.receipt_id = {}.receipt_id)"
-    await world.sql(f"delete from deliveries where {gone.format('deliveries')}")  # noqa: S608 # a name of this file
-    await world.sql(f"delete from idempotency_keys where {gone.format('idempotency_keys')}")  # noqa: S608 # likewise
+    await world.sql(f"delete from deliveries where {gone.format('deliveries')}")  # noqa: S608 - test constant
+    await world.sql(f"delete from idempotency_keys where {gone.format('idempotency_keys')}")  # noqa: S608 - test constant
     await world.sql("delete from receipts r where not exists (select from journal j where j.receipt_id = r.id)")
 
 

@@ -1,4 +1,4 @@
-"""Each kind of fault, planted into a healthy database: it is found, named, and nothing else is said."""
+"""Corrupt a healthy database in each possible way, and check that verification reports exactly that violation."""
 
 from __future__ import annotations
 
@@ -26,7 +26,9 @@ DATABASE = f"relay_faults_{os.getpid()}"
 
 @dataclass(frozen=True, slots=True)
 class Planted:
-    """A fault: what makes it, of one of the receipts in `Fates` ($1), and what is to be found of it."""
+    """SQL that corrupts the database, and the violations that it should cause. `state` selects the receipt passed as
+    $1.
+    """
 
     name: str
     sql: str
@@ -36,7 +38,7 @@ class Planted:
 
 
 NEW = "overlay(id::text placing '{}' from 36)::uuid"
-"""Another id of the same family."""
+"""An id in the same receipt's key range."""
 
 COPY = (
     "insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)"
@@ -49,85 +51,85 @@ FAULTS = [
     Planted("the last position is missing", "select remove(13)", {K.MISSING_POSITION}),
     Planted("the first position is missing", "select remove(1)", {K.MISSING_POSITION}),
     Planted(
-        "a head is behind", "update journal_heads set next_number = next_number - 1 where partition = 6",
+        "head is behind", "update journal_heads set next_number = next_number - 1 where partition = 6",
         {K.STRAY_POSITION},
     ),
     Planted(
         "a head is ahead", "update journal_heads set next_number = next_number + 1 where partition = 6",
         {K.MISSING_POSITION},
     ),
-    Planted("a head is gone", "delete from journal_heads where partition = 9", {K.STRAY_POSITION}),
+    Planted("head is missing", "delete from journal_heads where partition = 9", {K.STRAY_POSITION}),
     Planted(
         "a number is below 1", "update journal set number = 0 where partition = 6 and number = 1",
         {K.STRAY_POSITION, K.MISSING_POSITION},
     ),
     Planted(
-        "a partition that there is not", "update journal set partition = 16 where partition = 9 and number = 3",
+        "partition does not exist", "update journal set partition = 16 where partition = 9 and number = 3",
         {K.STRAY_POSITION, K.MISSING_POSITION},
     ),
     Planted(
-        "a number is there twice",
+        "duplicate position",
         "with cut as (update journal_heads set next_number = 3 where partition = 9)"
         " update journal set number = 2 where partition = 9 and number = 3",
         {K.DUPLICATE_POSITION},
     ),
     Planted(
-        "a pruned position is there",
+        "pruned position still exists",
         "insert into pruned_ranges (day, partition, first, last) values ('2020-02-02', 6, 3, 4)",
         {K.PRUNED_POSITION},
     ),
     # Events.
     Planted(
-        "a byte of a payload is another",
+        "payload byte changed",
         "update journal set payload = set_byte(payload, 3, get_byte(payload, 3) # 1) where receipt_id = $1",
         {K.HASH_MISMATCH}, fate="dead",
     ),
     Planted(
-        "a hash is another", "update journal set payload_sha256 = sha256('') where receipt_id = $1",
+        "hash changed", "update journal set payload_sha256 = sha256('') where receipt_id = $1",
         {K.HASH_MISMATCH}, fate="waiting",
     ),
     Planted(
-        "an event is gone but for all that hangs on it", "delete from journal where receipt_id = $1",
+        "event is missing but dependent rows remain", "delete from journal where receipt_id = $1",
         {K.MISSING_POSITION, K.RECEIPT_WITHOUT_EVENT, K.KEY_WITHOUT_EVENT}, 2, fate="waiting",
     ),
     Planted(
-        "an event lies in another day", "update journal set day = day - 1 where receipt_id = $1",
+        "event is in the wrong day", "update journal set day = day - 1 where receipt_id = $1",
         {K.WRONG_DAY, K.RECEIPT_WITHOUT_EVENT, K.KEY_WITHOUT_EVENT}, 2, fate="waiting",
     ),
     # Receipts.
-    Planted("a receipt is gone", "delete from receipts where id = $1", {K.EVENT_WITHOUT_RECEIPT}, 2, fate="dead"),
+    Planted("receipt is missing", "delete from receipts where id = $1", {K.EVENT_WITHOUT_RECEIPT}, 2, fate="dead"),
     Planted(
-        "the receipt of an event that is owed to nobody is gone", "delete from receipts where id = $1",
+        "receipt of an unrouted event is missing", "delete from receipts where id = $1",
         {K.EVENT_WITHOUT_RECEIPT}, 1, fate="unrouted",
     ),
     Planted(
-        "a receipt of nothing",
+        "receipt without event",
         "insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected)"
         " select overlay(id::text placing 'ffff' from 20)::uuid, tenant, journal_day, 'x', type, 1, 1"
         " from receipts where id = $1",
         {K.RECEIPT_WITHOUT_EVENT}, 1, fate="dead",
     ),
     Planted(
-        "a receipt whose id is none of ours",
+        "receipt id is not a UUIDv7",
         "insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected)"
         " values ('f0000000-0000-4000-8000-000000000000', 'acct_default', '2026-01-01', 'x', 'x', 1, 0)",
         {K.RECEIPT_WITHOUT_EVENT},
     ),
     *(
-        Planted(f"a receipt differs in {change}", f"update receipts set {change} where id = $1",  # noqa: S608 # fixed
+        Planted(f"a receipt differs in {change}", f"update receipts set {change} where id = $1",  # noqa: S608 - test constants
                 {K.RECEIPT_DIFFERS}, fate="dead")
         for change in ("tenant = 'acct_other'", "type = 'x'", "event_id = 'x'", "journal_day = journal_day - 1")
     ),
     Planted(
-        "a delivery is gone", "delete from deliveries where id = (select max(id::text)::uuid from deliveries"
+        "a delivery is missing", "delete from deliveries where id = (select max(id::text)::uuid from deliveries"
         " where receipt_id = $1)", {K.MISSING_DELIVERIES}, 1, fate="delivered",
     ),
     Planted(
-        "every delivery is gone", "delete from deliveries where receipt_id = $1", {K.MISSING_DELIVERIES}, 2,
+        "all deliveries are missing", "delete from deliveries where receipt_id = $1", {K.MISSING_DELIVERIES}, 2,
         fate="waiting",
     ),
     Planted(
-        "a delivery too many", COPY.format(id=NEW.format("7"), receipt="receipt_id"), {K.SURPLUS_DELIVERIES}, 1,
+        "extra delivery", COPY.format(id=NEW.format("7"), receipt="receipt_id"), {K.SURPLUS_DELIVERIES}, 1,
         fate="dead",
     ),
     Planted("too few acks", "update receipts set acked = 1 where id = $1", {K.COUNTERS_DIFFER}, fate="delivered"),
@@ -142,12 +144,12 @@ FAULTS = [
         for fate in ("dead", "waiting", "in_flight", "awaiting_ack")
     ),
     Planted(
-        "closed although it is a dead letter for want of a route",
+        "closed although unrouted",
         "update receipts set outcome = 'closed_incomplete', closed_at = now(), unrouted_at = null where id = $1",
         {K.CLOSED_BUT_OWED}, fate="unrouted",
     ),
     Planted(
-        "expired although it is owed", "update receipts set outcome = 'expired', closed_at = now() where id = $1",
+        "expired although pending", "update receipts set outcome = 'expired', closed_at = now() where id = $1",
         {K.CLOSED_BUT_OWED}, fate="waiting",
     ),
     *(
@@ -158,7 +160,7 @@ FAULTS = [
         for fate in ("delivered", "redelivered", "given_up")
     ),
     *(
-        Planted(f"{outcome} although {fate}", f"update receipts set outcome = '{outcome}' where id = $1",  # noqa: S608 # fixed
+        Planted(f"{outcome} although {fate}", f"update receipts set outcome = '{outcome}' where id = $1",  # noqa: S608 - test constants
                 {K.WRONG_OUTCOME}, fate=fate)
         for fate, outcome in (
             ("delivered", "delivered_after_redrive"),
@@ -168,40 +170,40 @@ FAULTS = [
         )
     ),
     Planted(
-        "no dead letter for want of a route", "update receipts set unrouted_at = null where id = $1",
+        "unrouted event is not a dead letter", "update receipts set unrouted_at = null where id = $1",
         {K.UNEXPLAINED_NO_ROUTE}, fate="unrouted",
     ),
     Planted(
-        "a dead letter for want of a route that has one", "update receipts set unrouted_at = now() where id = $1",
+        "routed event is marked unrouted", "update receipts set unrouted_at = now() where id = $1",
         {K.UNEXPLAINED_NO_ROUTE}, fate="waiting",
     ),
     # Deliveries.
     Planted(
-        "a delivery of nothing", COPY.format(id="'0197c0de-0000-7000-8000-000000000001'::uuid",
+        "delivery without receipt", COPY.format(id="'0197c0de-0000-7000-8000-000000000001'::uuid",
                                              receipt="'0197c0de-0000-7000-8000-000000000000'::uuid"),
         {K.DELIVERY_WITHOUT_RECEIPT}, 1, fate="dead",
     ),
     Planted(
-        "a delivery whose id is none of ours", COPY.format(id="'f0000000-0000-4000-8000-000000000001'::uuid",
+        "delivery id is not a UUIDv7", COPY.format(id="'f0000000-0000-4000-8000-000000000001'::uuid",
                                                            receipt="'f0000000-0000-4000-8000-000000000002'::uuid"),
         {K.DELIVERY_WITHOUT_RECEIPT}, 1, fate="dead",
     ),
     Planted(
-        "a delivery that its receipt does not find",
+        "delivery outside its receipt's key range",
         COPY.format(id="'0197c0de-0000-7000-8000-000000000001'::uuid", receipt="receipt_id"),
         {K.MISPLACED_DELIVERY}, 1, fate="dead",
     ),
     *(
         Planted(
             f"a delivery differs in {change}",
-            f"update deliveries set {change} where id = (select max(id::text)::uuid from deliveries"  # noqa: S608 # fixed
+            f"update deliveries set {change} where id = (select max(id::text)::uuid from deliveries"  # noqa: S608 - test constants
             " where receipt_id = $1)",
             {K.DELIVERY_DIFFERS}, 1, fate="waiting",
         )
         for change in ("tenant = 'acct_other'", "journal_day = journal_day + 1")
     ),
     Planted(
-        "deliveries to an endpoint that never was",
+        "deliveries to an unknown endpoint",
         "update deliveries set endpoint_id = gen_random_uuid() where receipt_id = $1",
         {K.DELIVERY_WITHOUT_ENDPOINT}, 2, fate="waiting",
     ),
@@ -212,7 +214,7 @@ FAULTS = [
     ),
     *(
         Planted(
-            f"a state that nothing leads to: {fate}, {change}", f"update deliveries set {change} where receipt_id = $1",  # noqa: S608 # fixed
+            f"impossible state: {fate}, {change}", f"update deliveries set {change} where receipt_id = $1",  # noqa: S608 - test constants
             {K.IMPOSSIBLE_STATE}, 2, fate=fate,
         )
         for change, fate in (
@@ -235,36 +237,36 @@ FAULTS = [
         "update receipts set void_at = now() where id = $1", {K.VOID_MISMATCH}, 2, fate="waiting",
     ),
     Planted(
-        "an event counts again and its deliveries are void",
+        "revived event has void deliveries",
         "update receipts set void_at = null where id = $1", {K.VOID_MISMATCH}, 2, fate="void",
     ),
     Planted(
-        "an event counts again that is owed to nobody, and is no dead letter",
+        "revived unrouted event is not a dead letter",
         "update receipts set void_at = null where id = $1", {K.UNEXPLAINED_NO_ROUTE}, fate="void_unrouted",
     ),
     Planted(
-        "a void event's delivery is gone", "delete from deliveries where id in (select id from deliveries"
+        "void event's delivery is missing", "delete from deliveries where id in (select id from deliveries"
         " where receipt_id = $1 limit 1)", {K.MISSING_DELIVERIES}, fate="void",
     ),
     Planted(
-        "a void event's payload is another", "update journal set payload = '' where receipt_id = $1",
+        "void event's payload changed", "update journal set payload = '' where receipt_id = $1",
         {K.HASH_MISMATCH}, fate="void",
     ),
     Planted(
-        "a delivery is not what its receipt counted",
+        "delivery status contradicts the receipt's counters",
         "update deliveries set status = 'pending', acked_at = null, dead_at = null where receipt_id = $1",
         {K.COUNTERS_DIFFER, K.CLOSED_BUT_OWED}, fate="delivered",
     ),
     # Keys.
     Planted(
-        "a key of nothing", "update idempotency_keys set receipt_id = gen_random_uuid() where receipt_id = $1",
+        "key without event", "update idempotency_keys set receipt_id = gen_random_uuid() where receipt_id = $1",
         {K.KEY_WITHOUT_EVENT}, fate="waiting",
     ),
     Planted(
         "a key of another tenant's event", "update idempotency_keys set tenant = 'acct_other' where receipt_id = $1",
         {K.KEY_WITHOUT_EVENT}, fate="waiting",
     ),
-]  # fmt: skip # a table, each fault as few lines as it takes
+]  # fmt: skip # Keep the table compact.
 
 REMOVE = """
 create function remove(gone bigint) returns void language sql as $$
@@ -279,7 +281,7 @@ $$
 
 @pytest.fixture(scope="module")
 def healthy(database_server: Server) -> Iterator[tuple[str, Fates]]:
-    """A database with every state, for tests that undo what they plant into it."""
+    """Create a database with every state. Tests must roll back their changes."""
 
     async def make() -> Fates:
         await database_server.run(f"create database {DATABASE} template relay_template")
@@ -316,7 +318,7 @@ async def test_a_fault_is_found_and_named_and_nothing_else_is(healthy: tuple[str
 
 
 def test_every_kind_of_fault_is_planted() -> None:
-    left_behind = {K.LEFTOVER_RECEIPT, K.LEFTOVER_DELIVERY}  # by pruning, see test_verify
+    left_behind = {K.LEFTOVER_RECEIPT, K.LEFTOVER_DELIVERY}  # Caused by pruning; see test_verify.
     assert set().union(*(planted.kinds for planted in FAULTS)) == set(FaultKind) - left_behind
 
 
@@ -368,7 +370,7 @@ async def test_every_key_is_looked_at(world: World) -> None:
 
 @pytest.mark.parametrize("window", [1, 2, 3])
 async def test_positions_are_right_however_small_the_windows_are(world: World, window: int) -> None:
-    """Numbers 2, 4 and 5 of five are gone, and an event of another day bears the 3 as well."""
+    """Numbers 2, 4 and 5 are missing, and an event from another day also has number 3."""
     await world.add_tenant(OTHER, OTHER_PARTITION)
     await world.append(*(event() for _ in range(5)))
     twin = event(receipt=new_id(unix_ms=(new_id().int >> 80) - DAY_MS), partition=OTHER_PARTITION, tenant=OTHER)

@@ -1,4 +1,4 @@
-"""Wake-ups: hints that reach whoever listens, and a loss that is not kept secret."""
+"""Wakeups reach every listener, and a lost connection raises an error."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ LIMIT_SECONDS = 30.0
 
 
 class Ear:
-    """Counts wake-ups and lets a test wait for the next one."""
+    """A callback that counts wakeups and lets a test wait for them."""
 
     def __init__(self) -> None:
         self.heard = 0
@@ -28,7 +28,7 @@ class Ear:
         self._changed.set()
 
     async def hears(self, number: int) -> None:
-        """Return when so many wake-ups were heard in all."""
+        """Wait until the total count reaches `number`."""
         async with asyncio.timeout(LIMIT_SECONDS):
             while self.heard < number:
                 self._changed.clear()
@@ -37,7 +37,7 @@ class Ear:
 
 @asynccontextmanager
 async def listening(dsn: str, ear: Ear) -> AsyncIterator[asyncio.Task[None]]:
-    """A listener that has begun to listen (which it says by a first wake-up)."""
+    """Start a listener and wait for the initial wakeup that shows it is listening."""
     task = asyncio.create_task(WakeupListener(dsn, name="ear").listen(ear))
     await ear.hears(1)
     try:
@@ -76,7 +76,7 @@ async def test_a_connection_on_which_nothing_happens_is_known_to_live(database_d
         )
     )
     await answered.hears(3)
-    assert woken.heard == 1, "an answer is no wake-up"
+    assert woken.heard == 1, "A keepalive response must not count as a wakeup."
     task.cancel()
     await asyncio.wait([task])
 

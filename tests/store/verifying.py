@@ -1,4 +1,4 @@
-"""A database in which every state occurs, and a walk over it: what the tests of the verification share."""
+"""Shared helpers for verification tests: a database with every state, and a way to verify it."""
 
 from __future__ import annotations
 
@@ -27,27 +27,26 @@ DONE = KeptAnswer(202, b"{}")
 
 
 def nobody(_: int, __: int) -> None:
-    """Watches no progress."""
+    """Ignore progress reports."""
 
 
 async def verified(world: World, *, window: int = 256, tell: Tell = nobody, **pace: int) -> Verification:
-    """What a walk finds, in windows of so many rows."""
+    """Verify the database in windows of `window` rows and return the report."""
     return await walk(Verifying(world.database), window=window, tell=tell, **pace)
 
 
 async def walk(store: Verifying, *, window: int = 256, tell: Tell = nobody, **pace: int) -> Verification:
-    """The same, by somebody who asks in a way of its own."""
+    """Verify through the given store, which a test may subclass."""
     return await Walk(store, clock=time.monotonic, tell=tell, pace=Pace(window=window, most=window, **pace)).run()
 
 
 def kinds(found: Verification) -> set[FaultKind]:
-    """The kinds of faults that were found."""
     return {each.kind for each in found.faults}
 
 
 @dataclass(frozen=True, slots=True)
 class Fates:
-    """One receipt of each fate. All but the unrouted ones have two deliveries."""
+    """One receipt in each state. Each has two deliveries, except the unrouted ones."""
 
     delivered: UUID
     redelivered: UUID
@@ -62,17 +61,19 @@ class Fates:
 
 
 EVENTS, VOID, MATCHED, NO_ROUTE = 14, 2, 21, 2
-"""How much `in_every_state` makes: ten fates, three of another tenant, one given up, one routed anew, one revived."""
+"""Totals for `populate_all_states`: ten states, three events of another tenant, and one each discarded, rerouted and
+revived.
+"""
 
 
 async def in_every_state(world: World) -> Fates:
-    """Events of two tenants and three days, with and without keys, and deliveries in every state that there is."""
+    """Create events for two tenants and three days, with and without keys, and deliveries in every state."""
     lanes = (await add_lane(world, "first"), await add_lane(world, "second"))
     await _of_another_tenant(world)
     await _of_no_route(world)
     await _revived(world, lanes)
     both_acked = await _with_fate(world, lanes, DeliveryMove.ACK, DeliveryMove.BURY)
-    # a dead letter's ack is proof as well
+    # An ack also counts for a dead letter.
     assert await Acks(world.database).acknowledge([AckWanted(TENANT, both_acked, consumer="second")]) != [None]
     redelivered = await _with_fate(world, lanes, DeliveryMove.ACK, DeliveryMove.BURY)
     await redrive(world, redelivered)
@@ -94,13 +95,13 @@ async def in_every_state(world: World) -> Fates:
 
 
 async def add_lane(world: World, name: str, *, tenant: str = TENANT) -> UUID:
-    """An endpoint that wants invoices."""
+    """Create an endpoint that subscribes to `invoice.*`."""
     config = EndpointConfig(name=name, url="http://127.0.0.1:9099/ok", event_types=("invoice.*",))
     return await world.add_endpoint(config, tenant=tenant)
 
 
 async def _of_another_tenant(world: World) -> None:
-    """Events of three days, all delivered."""
+    """Add a tenant with one delivered event on each of three days."""
     await world.add_tenant(OTHER, OTHER_PARTITION)
     lane = await add_lane(world, "theirs", tenant=OTHER)
     now = time.time_ns() // 1_000_000
@@ -111,7 +112,7 @@ async def _of_another_tenant(world: World) -> None:
 
 
 async def _of_no_route(world: World) -> None:
-    """An event that nobody wanted and somebody gave up, and one that was routed anew and delivered."""
+    """Add two unrouted events: one is discarded, and the other is rerouted and delivered."""
     await world.append(of_type(event(), "user.gone"))
     await discard(world)
     routed = event()
@@ -131,7 +132,7 @@ async def _append(world: World, to: tuple[UUID, ...]) -> UUID:
 
 
 async def _void(world: World, lanes: tuple[UUID, ...]) -> UUID:
-    """An event that no quorum confirmed in time, so that it was not acknowledged to its sender."""
+    """Add an event that was voided because the quorum did not confirm it in time."""
     receipt = new_id()
     await _append_void(world, event(to=lanes, key=named(receipt.hex), receipt=receipt))
     return receipt
@@ -152,7 +153,7 @@ async def _append_void(world: World, addition: Addition) -> None:
 
 
 async def _revived(world: World, lanes: tuple[UUID, ...]) -> None:
-    """An event that was void until its sender repeated it; delivered since."""
+    """Add an event that was voided, repeated by its sender, and then delivered."""
     addition = event(to=lanes, key=named("again"))
     await _append_void(world, addition)
     await world.append(addition)
@@ -160,7 +161,7 @@ async def _revived(world: World, lanes: tuple[UUID, ...]) -> None:
 
 
 async def _with_fate(world: World, lanes: tuple[UUID, ...], *moves: DeliveryMove) -> UUID:
-    """An event whose deliveries were claimed and then went these ways, in the order of the lanes, if any."""
+    """Add an event, claim its deliveries, and apply the transitions in endpoint order."""
     receipt = await _append(world, lanes)
     claimed = sorted((await world.claim()).deliveries, key=lambda each: lanes.index(each.endpoint_id))
     dead = {DeliveryMove.BURY: DeadReason.EXHAUSTED}
@@ -169,17 +170,16 @@ async def _with_fate(world: World, lanes: tuple[UUID, ...], *moves: DeliveryMove
 
 
 async def redrive(world: World, receipt: UUID) -> None:
-    """Send again what of a receipt is not acknowledged."""
+    """Re-drive the receipt's unacknowledged deliveries."""
     await perform(world, lambda change: change.receipt(receipt))
 
 
 async def discard(world: World) -> None:
-    """Give every dead letter up."""
+    """Discard every dead letter."""
     await perform(world, lambda change: change.discard_dead_letters(DeadLetterFilter()))
 
 
 async def perform(world: World, change: Callable[[Redrive], Awaitable[object]]) -> None:
-    """Make a person's change in a transaction of its own."""
 
     async def work(redrive: Redrive) -> KeptAnswer:
         await change(redrive)

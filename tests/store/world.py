@@ -1,7 +1,6 @@
-"""What the tests of the store work with: endpoints, events, claims and outcomes, made with as few words as possible.
+"""Helpers that create endpoints, events, claims and outcomes with sensible defaults.
 
-Owns the defaults. Everything goes through the store's own functions; `World.sql` is for looking, and for states that
-only time would bring about.
+They call the store's own functions. Use `Harness.sql` only to inspect rows or to simulate the passage of time.
 """
 
 from __future__ import annotations
@@ -47,11 +46,11 @@ CLASS_OF = {
 WIDE = EndpointConfig(
     name="", url="http://127.0.0.1:9099/ok", rate_per_second=100_000, burst=100_000, max_in_flight=100_000
 )
-"""An endpoint that limits nothing."""
+"""An endpoint configuration whose limits are too high to matter."""
 
 
 def new_id(*, unix_ms: int | None = None) -> UUID:
-    """An id of now, or of another time."""
+    """Return a UUIDv7 for the current time, or for `unix_ms`."""
     return ids.uuid7(time.time_ns() // 1_000_000 if unix_ms is None else unix_ms, os.urandom(ids.ENTROPY_BYTES))
 
 
@@ -65,7 +64,7 @@ def event(
     source: str = SOURCE,
     receipt: UUID | None = None,
 ) -> Addition:
-    """An event to append, owed to these endpoints."""
+    """Build an event with one delivery for each endpoint in `to`."""
     receipt = receipt or new_id()
     envelope = Envelope(
         receipt_id=receipt,
@@ -85,17 +84,15 @@ def event(
 
 
 def of_type(addition: Addition, event_type: str) -> Addition:
-    """The event with another type."""
     return replace(addition, envelope=addition.envelope._replace(type=event_type))
 
 
 def of_event(addition: Addition, event_id: str) -> Addition:
-    """The event under another id."""
     return replace(addition, envelope=addition.envelope._replace(event_id=event_id))
 
 
 def named(name: str, *, body: bytes = b"{}", head: bytes = b'{"position":"', tail: bytes = b'"}') -> IdempotencyKey:
-    """An idempotency key for a request with that body."""
+    """Build an idempotency key for a request with this body."""
     return IdempotencyKey(name, hashlib.sha256(body).digest(), head, tail)
 
 
@@ -108,7 +105,7 @@ def attempt(
     reason: str | None = None,
     lane: LaneNotice | None = None,
 ) -> AttemptRecord:
-    """What came of a claimed delivery."""
+    """Build the record of an attempt for a claimed delivery."""
     return AttemptRecord(
         delivery_id=claimed.id,
         lease_token=claimed.lease_token,
@@ -132,17 +129,17 @@ def attempt(
 
 
 GONE = LaneNotice(answered=True, disable=True)
-"""What a 410 tells of a lane."""
+"""The endpoint feedback for a 410 response."""
 
 
 def held(seconds: float) -> LaneNotice:
-    """What a 429 tells of a lane."""
+    """Return the endpoint feedback for a 429 response."""
     return LaneNotice(answered=True, hold_seconds=seconds)
 
 
 @dataclass(frozen=True, slots=True)
 class World:
-    """One database and everything that the store does with it."""
+    """A database and the store objects that operate on it."""
 
     database: Database
     vault: Vault
@@ -154,7 +151,6 @@ class World:
 
     @classmethod
     def over(cls, database: Database, *, vault: Vault | None = None) -> World:
-        """The world of a database."""
         vault = vault or Vault([new_key()])
         return cls(
             database,
@@ -167,16 +163,14 @@ class World:
         )
 
     async def sql(self, statement: str, *arguments: object) -> list[Any]:
-        """The rows of a statement of the test's own."""
         async with self.database.connection() as connection:
             return list(await connection.fetch(statement, *arguments))
 
-    async def value(self, statement: str, *arguments: object) -> Any:  # a column of any type
-        """The first column of the first row of a statement of the test's own."""
+    async def value(self, statement: str, *arguments: object) -> Any:  # The column can have any type.
         return (await self.sql(statement, *arguments))[0][0]
 
     async def until_blocked(self, task: asyncio.Task[Any]) -> None:
-        """Return when some session waits for another's lock, or the task has come to its end."""
+        """Wait until a session is blocked on a lock or the task finishes."""
         blocked = (
             "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
         )
@@ -185,17 +179,16 @@ class World:
                 pass
 
     async def rows_in(self, table: str) -> int:
-        """How many rows a table has."""
-        return int(await self.value(f"select count(*) from {table}"))  # noqa: S608 # a table's name, from a test
+        return int(await self.value(f"select count(*) from {table}"))  # noqa: S608 - the table name comes from a test
 
     async def add_tenant(self, tenant: str, partition: int) -> None:
-        """Another tenant, which the store itself does not make yet."""
+        """Insert a tenant with a chosen partition."""
         await self.sql("insert into tenants (id, name, partition) values ($1, $1, $2)", tenant, partition)
 
     async def add_endpoint(
         self, config: EndpointConfig | None = None, *, tenant: str = TENANT, secret: str = "whsec_one"
     ) -> UUID:
-        """An endpoint of the tenant that answers; without a configuration, one that limits nothing."""
+        """Create an endpoint that has responded recently. By default it has no effective limits."""
         endpoint = new_id()
         config = config or replace(WIDE, name=endpoint.hex)
         await self.endpoints.create(tenant, endpoint, config, secret_id=new_id(), secret=Secret(secret))
@@ -203,21 +196,20 @@ class World:
         return endpoint
 
     async def add_endpoints(self, number: int, *, max_in_flight: int = 100_000) -> list[UUID]:
-        """Several endpoints, in the order of their lanes."""
+        """Create endpoints and return their ids in claim order."""
         config = replace(WIDE, max_in_flight=max_in_flight)
         made = [await self.add_endpoint(replace(config, name=f"consumer-{place}")) for place in range(number)]
         return sorted(made)
 
     async def versions(self) -> Versions:
-        """The newest versions."""
         return (await self.endpoints.snapshot()).versions
 
     async def append(self, *events: Addition) -> list[Appended]:
-        """Append a group under the newest versions."""
+        """Append a group of events under the current versions."""
         return await self.journal.append(await self.versions(), events)
 
     async def owe(self, number: int, *to: UUID) -> list[UUID]:
-        """Append so many events, each owed to these endpoints; answers their receipts."""
+        """Append `number` events, each routed to the given endpoints, and return their receipt ids."""
         events = [event(to=to) for _ in range(number)]
         if events:
             await self.append(*events)
@@ -232,7 +224,7 @@ class World:
         busy: Mapping[UUID, int] | None = None,
         announced: Sequence[UUID] | None = None,
     ) -> Claim:
-        """One claim under a token of its own."""
+        """Run one claim with a new lease token."""
         return await self.queue.claim_due(
             after=after,
             batch=batch,
@@ -248,33 +240,31 @@ class World:
         return claimed
 
     async def claim_lapsed(self) -> ClaimedDelivery:
-        """Claim exactly one delivery under a lease that has run out already."""
+        """Claim exactly one delivery with a lease that has already expired."""
         return await self.claim_one(lease=-1.0)
 
     async def record(self, *attempts: AttemptRecord) -> Recorded:
-        """Record outcomes."""
         return await self.queue.record(attempts)
 
-    async def delivery(self, delivery: UUID) -> Any:  # a row, its columns taken by name
-        """A delivery's row."""
+    async def delivery(self, delivery: UUID) -> Any:  # An asyncpg record.
         return (await self.sql("select * from deliveries where id = $1", delivery))[0]
 
     async def statuses(self) -> dict[str, int]:
-        """How many deliveries there are of each status."""
+        """Count the deliveries by status."""
         return dict(await self.sql("select status::text, count(*) from deliveries group by status"))
 
     async def make_due_again(self) -> None:
-        """Let the time pass until everything pending is due."""
+        """Make every pending delivery due."""
         await self.sql("update deliveries set due_at = now() - interval '1 second' where status = 'pending'")
 
 
 def allowed(busy: Mapping[UUID, int]) -> Allowance:
-    """What a process may claim that has so many deliveries of these lanes under way, and no windows of its own."""
+    """Return the allowance of a process with these in-flight counts and no concurrency windows."""
     return Allowance(lanes=list(busy), busy=list(busy.values()), windows=[UNBOUNDED] * len(busy))
 
 
 def lanes_of(claimed: Iterable[ClaimedDelivery]) -> dict[UUID, int]:
-    """How many of these deliveries each lane has."""
+    """Count the deliveries by endpoint."""
     counted: dict[UUID, int] = {}
     for delivery in claimed:
         counted[delivery.endpoint_id] = counted.get(delivery.endpoint_id, 0) + 1
@@ -282,13 +272,13 @@ def lanes_of(claimed: Iterable[ClaimedDelivery]) -> dict[UUID, int]:
 
 
 def only(connection: Connection) -> Database:
-    """A database that works on just this connection, inside whatever transaction it is in."""
-    return Database(_Lender(connection))  # type: ignore[arg-type] # of a pool, lending is all that is used
+    """Wrap one connection as a `Database`, so that calls run inside its current transaction."""
+    return Database(_Lender(connection))  # type: ignore[arg-type] # Only `acquire` is called.
 
 
 @dataclass(frozen=True, slots=True)
 class _Lender:
-    """Lends the connection that it was given."""
+    """A pool that always returns the same connection."""
 
     connection: Connection
 
