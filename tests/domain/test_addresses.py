@@ -1,4 +1,4 @@
-"""Every special range is refused from its first address to its last, in whatever form the address comes."""
+"""Every special address range is rejected from its first address to its last, in any notation."""
 
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
@@ -21,7 +21,7 @@ METADATA = """
     fd00:ec2::254 fd00:ec2::23 fd20:ce::254
 """
 
-# The last address before a range and the first after it, and well-known public servers.
+# The addresses just before and after each range, and some well-known public servers.
 PUBLIC = """
     1.0.0.0 1.1.1.1 8.8.8.8 9.255.255.255 11.0.0.0 100.63.255.255 100.128.0.0 126.255.255.255 128.0.0.0 168.63.129.15
     168.63.129.17 169.253.255.255 169.255.0.0 172.15.255.255 172.32.0.0 191.255.255.255 192.0.1.0 192.0.3.0

@@ -1,4 +1,4 @@
-"""Claims about the table of answers in the documentation: it has a row for each ruling, and everything is in one."""
+"""The documentation's table of responses has a row for each classification and covers every status and error."""
 
 import re
 

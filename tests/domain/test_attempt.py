@@ -1,4 +1,4 @@
-"""What is kept of an attempt."""
+"""Response snippets and summaries that are stored with an attempt."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about what the audit tells of a change: every field that differs, and no value that may hold a secret."""
+"""Audit entries list every changed field and omit values that may contain secrets."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about urls that name several hosts."""
+"""Parsing URLs that list several hosts."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about delays and about the end of a generation."""
+"""Retry delays, and when a generation of attempts ends."""
 
 from collections import Counter
 from dataclasses import replace
@@ -26,7 +26,7 @@ def failed(
 
 
 def attempt_ages(policy: RetryPolicy, draw: float) -> list[float]:
-    """At which ages a generation is tried if every attempt fails at once and its lane is always open."""
+    """Return the age of each attempt if all attempts fail instantly and the endpoint is never blocked."""
     ages = [0.0]
     while (wait := failed(len(ages), age=ages[-1], draw=draw, policy=policy)) is not None:
         ages.append(ages[-1] + wait)
@@ -84,7 +84,7 @@ def test_the_last_delay_of_a_schedule_is_repeated() -> None:
 
 @pytest.mark.parametrize(("base", "from_attempt"), [(1.0, 13), (30 * 86_400.0, 1)])
 def test_a_delay_is_the_longest_one_from_where_it_is_reached(base: float, from_attempt: int) -> None:
-    """2,000 attempts, a cap of an hour; nothing overflows on the way."""
+    """Use 2,000 attempts and a one-hour cap. The computation must not overflow."""
     policy = RetryPolicy(2000, base_seconds=base, max_seconds=3600.0, window_seconds=1e9, jitter=0.2)
 
     waits = {failed(attempt, age=attempt * 3600.0, policy=policy) for attempt in range(max(15, from_attempt), 1101)}
@@ -112,8 +112,7 @@ def test_a_delay_is_finite_and_within_the_jitter_of_the_longest(
 
 @pytest.mark.parametrize("attempt", range(1, 7))
 def test_deliveries_that_failed_together_come_back_over_forty_percent_of_the_delay(attempt: int) -> None:
-    """Rounds 1 to 6 of 5,000 deliveries. Where the spread is longer than a second, no second gets more than
-    its share."""
+    """Simulate 5,000 deliveries. If the spread exceeds one second, no second gets more than its share."""
     waits = [delay(DEFAULT, attempt, number / 5000) for number in range(5000)]
 
     planned = 2.0**attempt

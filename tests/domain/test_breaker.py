@@ -1,4 +1,4 @@
-"""Claims about the circuit breaker."""
+"""The circuit breaker's state machine."""
 
 from dataclasses import replace
 from uuid import UUID
@@ -120,7 +120,7 @@ def test_a_probe_that_never_reports_is_replaced_after_its_deadline() -> None:
 def test_a_dead_endpoint_gets_one_probe_for_each_of_its_cooldowns() -> None:
     breaker, probes = OPENED, []
     for now in range(100, 1400):
-        for _ in range(3):  # three dispatchers look at the same instant
+        for _ in range(3):  # Three dispatchers check at the same time.
             if (probing := grant_probe(breaker, PROBE, now, DEADLINE)) is not None:
                 probes.append(now)
                 breaker = told(probing, False, now)

@@ -1,4 +1,4 @@
-"""Claims about the token bucket. Times and rates are binary fractions, so that every sum is exact."""
+"""The token bucket. Times and rates are binary fractions, so that all arithmetic is exact."""
 
 from dataclasses import replace
 

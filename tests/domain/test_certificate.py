@@ -1,4 +1,4 @@
-"""Claims about the names by which a certificate can be a source's."""
+"""Which names in a client certificate can identify a source."""
 
 from __future__ import annotations
 
@@ -24,23 +24,23 @@ from relay.domain.auth.certificate import (
         (Alternatives(["a.example.com", "A.EXAMPLE.COM"]), [], ("a.example.com",)),
         (Alternatives(uris=["spiffe://Mesh/Billing"], emails=["Ops@Example.com"]), [],
          ("spiffe://Mesh/Billing", "Ops@Example.com")),
-        # where there are alternatives the common name is nothing, not even beside an empty list of them
+        # If subject alternative names are present, even as an empty list, the common name is ignored.
         (Alternatives(["a.example.com"]), ["b.example.com"], ("a.example.com",)),
         (Alternatives(), ["b.example.com"], ()),
         (None, ["Warehouse 7"], ("Warehouse 7",)),
         (None, ["Billing"], ("billing",)),
         (None, ["one", "two"], ()),
         (None, [], ()),
-        # what names more than one host, or one in a form of its own
+        # Wildcards and noncanonical hostnames are ignored.
         (Alternatives(["*.example.com", "a.example.com"]), [], ("a.example.com",)),
         (Alternatives(["a.example.com."]), [], ()),
         (Alternatives(["a..example.com", "-a.example.com", "a b", ""]), [], ()),
-        # what was meant to deceive: then nothing of it counts
+        # One deceptive name invalidates the whole certificate.
         (Alternatives(["a.example.com\0.evil.example", "b.example.com"]), [], ()),
         (Alternatives(["b.example.com"], uris=["spiffe://mesh/\0"]), [], ()),
         (Alternatives(["b.example.com"], emails=[" ops@example.com"]), [], ()),
         (None, ["billing\0"], ()),
-        # a fingerprint is what a certificate has by itself, and no authority can sign one
+        # A fingerprint is computed from the certificate, so a signed name must not pass as one.
         (Alternatives(uris=["sha256:" + "ab" * 32, "SHA256:" + "ab" * 32]), [], ()),
         (None, ["sha256:" + "ab" * 32], ()),
     ],

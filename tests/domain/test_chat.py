@@ -1,14 +1,10 @@
-"""Claims about chat endpoints' urls and tokens: one form each, and nothing in them that a path could be broken with."""
+"""Chat URLs and tokens have one canonical form and cannot inject anything into a request path."""
 
 from __future__ import annotations
 
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
-
-from relay.domain.auth.secret import Secret
-from relay.domain.egress.rejection import Refusal, RefusalReason
-from relay.domain.egress.url import Target, read_target
 from relay.domain.endpoints.chat import (
     CHAT_TRANSPORTS,
     LONGEST_TOKEN,
@@ -20,6 +16,10 @@ from relay.domain.endpoints.chat import (
     secret_part,
     transport_of,
 )
+
+from relay.domain.auth.secret import Secret
+from relay.domain.egress.rejection import Refusal, RefusalReason
+from relay.domain.egress.url import Target, read_target
 from relay.domain.endpoints.config import Transport
 from relay.domain.endpoints.signing import InvalidSecret
 

@@ -1,4 +1,4 @@
-"""Claims about the comparison of two clocks."""
+"""Estimating the skew between two clocks."""
 
 from __future__ import annotations
 

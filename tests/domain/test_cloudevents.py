@@ -1,4 +1,4 @@
-"""Claims about what makes attributes a CloudEvent."""
+"""Validation of CloudEvents attributes."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from relay.domain.events.idempotency import check_key
 LEAST = {"specversion": "1.0", "id": "A234-1234-1234", "source": "/mycontext", "type": "com.example.someevent"}
 
 TAKEN: dict[str, dict[str, str]] = {
-    "nothing but what is required": {},
+    "required attributes only": {},
     "everything": {
         "subject": "larger-context",
         "time": "2018-04-05T17:31:00Z",
@@ -33,14 +33,12 @@ TAKEN: dict[str, dict[str, str]] = {
         "comexampleothervalue": "5",
     },
     "an id with spaces and other scripts": {"id": "Ré f 1 😀"},
-    "an id of the longest length": {"id": "x" * LONGEST_ID},
-    "a source with everything that a URI may have": {
-        "source": "https://user@example.com:80/a;b/(c)?d=%C3%A9&e=f,g#h/[::1]"
-    },
-    "a source that is a name": {"source": "urn:uuid:6e8bc430-9c3a-11d9-9669-0800200c9a66"},
+    "an id of maximum length": {"id": "x" * LONGEST_ID},
+    "a source with every URI component": {"source": "https://user@example.com:80/a;b/(c)?d=%C3%A9&e=f,g#h/[::1]"},
+    "a source that is a URN": {"source": "urn:uuid:6e8bc430-9c3a-11d9-9669-0800200c9a66"},
     "a source that is a fragment": {"source": "#here"},
     "a time with fractions and an offset": {"time": "2018-04-05T17:31:00.123456789+05:30"},
-    "a time in small letters": {"time": "2018-04-05t17:31:00z"},
+    "a lowercase time": {"time": "2018-04-05t17:31:00z"},
     "a leap second": {"time": "2016-12-31T23:59:60Z"},
     "a leap day": {"time": "2024-02-29T00:00:00Z"},
     "an empty extension": {"extension": ""},
@@ -54,31 +52,31 @@ REFUSED: dict[str, dict[str, str]] = {
     "an empty source": {"source": ""},
     "an empty type": {"type": ""},
     "an id that is too long": {"id": "x" * (LONGEST_ID + 1)},
-    "a zero in the id": {"id": "a\x00b"},
+    "a NUL in the id": {"id": "a\x00b"},
     "a line break": {"subject": "a\nb"},
     "a control character of latin-1": {"extension": "\x85"},
     "half of a surrogate pair": {"id": "\ud800"},
     "a noncharacter": {"id": "\uffff"},
     "a noncharacter of another plane": {"id": "\U0001fffe"},
-    "a noncharacter in the middle": {"id": "\ufdd0"},
+    "a noncharacter inside the BMP": {"id": "\ufdd0"},
     "a source with a space": {"source": "my service"},
     "a source beyond ASCII": {"source": "/événements"},
     "a source with two fragments": {"source": "/a#b#c"},
-    "a source with half a code": {"source": "/a%2"},
-    "a type that is none of Relay's": {"type": "com.example:made"},
+    "a source with a truncated percent escape": {"source": "/a%2"},
+    "a type that Relay does not allow": {"type": "com.example:made"},
     "a type with a space": {"type": "made here"},
     "an empty subject": {"subject": ""},
     "a time without an offset": {"time": "2018-04-05T17:31:00"},
     "a time with a space": {"time": "2018-04-05 17:31:00Z"},
     "a time of the thirteenth month": {"time": "2018-13-05T17:31:00Z"},
-    "a day that never was": {"time": "2023-02-29T00:00:00Z"},
+    "a nonexistent date": {"time": "2023-02-29T00:00:00Z"},
     "the hour 24": {"time": "2018-04-05T24:00:00Z"},
-    "a time in other digits": {"time": "٢٠١٨-04-05T17:31:00Z"},
+    "a time with non-ASCII digits": {"time": "٢٠١٨-04-05T17:31:00Z"},
     "an empty time": {"time": ""},
     "a schema that is relative": {"dataschema": "/a.json"},
     "an empty schema": {"dataschema": ""},
     "a schema with a space": {"dataschema": "https://example.com/a b"},
-    "a content type that is none": {"datacontenttype": "json"},
+    "an invalid content type": {"datacontenttype": "json"},
     "a name with a capital": {"myExtension": "x"},
     "a name with a dash": {"my-extension": "x"},
     "a name with an underscore": {"my_extension": "x"},

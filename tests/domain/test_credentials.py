@@ -1,4 +1,4 @@
-"""Claims about what credentials are good for, and whose a request is that proves something."""
+"""Scopes, and how presented credentials map to an identity."""
 
 from __future__ import annotations
 
@@ -54,13 +54,13 @@ def test_only_who_may_make_credentials_administers() -> None:
 
 
 def source(*auth: Proof, name: str = "billing", keyed: bool = False, tenant: str = A) -> Source:
-    """A source in the middle of a rotation; its old secret counts until 100."""
+    """Build a source in the middle of a rotation. Its old secret is valid until time 100."""
     secrets = (SourceSecret(digest_of("new"), NEW), SourceSecret(digest_of("old"), OLD, until=100.0))
     return Source(tenant, name, frozenset(auth), SUBJECT, secrets, keyed)
 
 
 def book(*sources: Source, **keys: Key) -> Credentials:
-    """The credentials in force; a key's secret is the name it is given by here."""
+    """Build a credential set. Each key's secret is its keyword argument's name."""
     return Credentials(7, {A, B}, {digest_of(secret): key for secret, key in keys.items()}, sources)
 
 
@@ -99,7 +99,7 @@ MISSING = Unproven(CredentialFault.MISSING)
         (NOTHING, MISSING),
         (Proofs(subjects=("somebody",)), INVALID),
         (bearing("nobody's"), INVALID),
-        (bearing("old"), INVALID),  # it signs, but is no bearer
+        (bearing("old"), INVALID),  # A signing secret is not a bearer token.
         (Proofs(signed=("nobody", NEW)), UNSIGNED),
         (Proofs(signed=("billing", UUID(int=9))), UNSIGNED),
         (bearing("of_another", signed=SIGNED), INVALID),
@@ -135,7 +135,7 @@ def test_a_source_is_proved_by_everything_that_it_asks_for_or_not_at_all(
     judged = book(source(*asked, keyed=True), k=FOR_BILLING).judge(proofs, 0.0)
     assert isinstance(judged, Identity) == (asked <= given_proofs)
     if isinstance(judged, Unproven) and given_proofs:
-        # a certificate that no source asks for is nobody's
+        # A certificate identifies no source unless that source requires mTLS.
         nobodys = given_proofs == {Proof.MTLS} and Proof.MTLS not in asked
         assert judged == (INVALID if nobodys else Unproven(CredentialFault.MISSING, asked - given_proofs))
 
@@ -166,7 +166,7 @@ def test_a_certificate_that_is_not_this_sources_is_refused_whatever_else_is_prov
 def test_a_certificate_of_two_sources_is_the_ones_that_something_else_names_and_alone_it_is_nobodys(
     auth: set[Proof],
 ) -> None:
-    """Else whoever has a source named like another name of somebody's certificate had locked that somebody out."""
+    """Otherwise anyone could lock a source out by registering another name from its certificate."""
     both = (SUBJECT, "theirs.example.com")
     proofs = Proofs(digest_of("k") if Proof.BEARER in auth else None, SIGNED if Proof.HMAC in auth else None, both)
     judged = book(source(*auth, keyed=True), OTHERS, k=FOR_BILLING).judge(proofs, 0.0)
@@ -188,7 +188,7 @@ def test_a_previous_secret_counts_until_its_time_is_over(proofs: Proofs, now: fl
 def test_where_a_signature_is_asked_for_too_a_secret_is_no_bearer_once_there_is_a_key(
     keyed: bool, counts: bool
 ) -> None:
-    """Else whoever has the secret that signs would need no other one."""
+    """Otherwise the signing secret alone would satisfy both requirements."""
     credentials = book(source(Proof.BEARER, Proof.HMAC, keyed=keyed))
     assert isinstance(credentials.judge(bearing("new", signed=SIGNED), 0.0), Identity) == counts
 

@@ -1,4 +1,4 @@
-"""Claims about the life of a delivery."""
+"""The delivery state machine."""
 
 import pytest
 from hypothesis import given, settings
@@ -67,7 +67,7 @@ def test_whatever_is_shown_can_be_sent_again() -> None:
 @settings(max_examples=25)
 @given(st.lists(st.sampled_from(DeliveryMove), max_size=30))
 def test_no_run_of_moves_sends_what_was_not_claimed_or_leaves_a_delivery_stuck(moves: list[DeliveryMove]) -> None:
-    """Whatever is tried in whatever order: each send follows a claim, and from anywhere an ack can still be reached."""
+    """For any sequence, each send follows a claim and the delivered status stays reachable."""
     status, claimed = PENDING, False
     for by in moves:
         if (status, by) not in MOVES:
@@ -79,7 +79,7 @@ def test_no_run_of_moves_sends_what_was_not_claimed_or_leaves_a_delivery_stuck(m
 
 
 def reachable(status: DeliveryStatus) -> set[DeliveryStatus]:
-    """Every status that some run of moves leads to."""
+    """Return every status that some sequence of transitions leads to."""
     seen = {status}
     while True:
         more = {to for (start, _), to in MOVES.items() if start in seen} - seen

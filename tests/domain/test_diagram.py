@@ -1,4 +1,4 @@
-"""Claims about the diagrams that are drawn from the transition tables."""
+"""The documentation's state diagrams match the transition tables."""
 
 import re
 
@@ -9,7 +9,7 @@ ARROW = re.compile(r"    (\w+) --> (\w+): (\w+(?:, \w+)*)")
 
 
 def arrows(text: str) -> dict[tuple[str, str], str]:
-    """Every labelled arrow of a diagram, one entry for each of its labels."""
+    """Parse a diagram into a mapping from (state, label) to the next state."""
     drawn: dict[tuple[str, str], str] = {}
     for line in text.splitlines()[2:]:
         arrow = ARROW.fullmatch(line)

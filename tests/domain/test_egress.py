@@ -1,4 +1,4 @@
-"""What an installation permits, and that nothing which cannot be judged is reached."""
+"""The egress policy, which prevents SSRF. An address that cannot be classified is rejected."""
 
 import itertools
 from ipaddress import ip_address, ip_network
@@ -24,7 +24,7 @@ PRODUCTION = EgressPolicy()
 DEVELOPMENT = EgressPolicy(allow_private=True, require_https=False, allowed_ports=None)
 EVERYTHING_OPENED = EgressPolicy(allow_cidrs=(ip_network("0.0.0.0/0"), ip_network("::/0")))
 
-# Of rows that begin with the same address the first one counts.
+# If several rows start at the same address, the first one applies.
 FIRST_ADDRESSES = {str(row.network[0]): row.reason for row in reversed(SPECIAL_IPV4 + SPECIAL_IPV6)}
 
 

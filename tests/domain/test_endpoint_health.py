@@ -1,4 +1,4 @@
-"""Claims about how an endpoint does: what counts as an attempt, since when, and which causes are told apart."""
+"""Endpoint health statistics: the time window, success rates, time buckets and failure groups."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A journal position has one text form, and an envelope does not change."""
+"""Journal positions have one text form, and envelopes are immutable."""
 
 from datetime import UTC, datetime
 from uuid import UUID
@@ -46,4 +46,4 @@ def test_an_envelope_cannot_be_changed() -> None:
         UUID(int=1), "evt", "t", None, "acct_default", "anonymous", now, "application/json", b"{}", bytes(32)
     )
     with pytest.raises(AttributeError):
-        setattr(envelope, "type", "other")  # noqa: B010 - what a type checker would not let pass
+        setattr(envelope, "type", "other")  # noqa: B010 - a type checker would reject the assignment

@@ -1,4 +1,4 @@
-"""A custom header never meets one that Relay sets, and nothing that a sender wrote can break a header."""
+"""Custom headers cannot override Relay's own, and a sender's text cannot inject headers."""
 
 from urllib.parse import unquote
 

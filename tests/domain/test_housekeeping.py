@@ -1,4 +1,4 @@
-"""How long loops rest whose looks may become dear."""
+"""The delay between polls that can become expensive."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A key reads the same quoted or bare, and a fingerprint is the same only for the same request."""
+"""Parsing idempotency keys, and fingerprinting requests."""
 
 import hashlib
 

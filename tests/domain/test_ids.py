@@ -1,4 +1,4 @@
-"""Ids sort by age, read back as they were written, and keep a receipt's deliveries together."""
+"""Ids sort by time, round-trip as text, and keep a receipt's deliveries in one key range."""
 
 import os
 from datetime import UTC, date, datetime, timedelta

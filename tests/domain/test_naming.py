@@ -1,4 +1,4 @@
-"""Claims about the names of senders."""
+"""Validation of source names, key names and tenant ids."""
 
 from __future__ import annotations
 

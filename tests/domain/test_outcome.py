@@ -1,4 +1,4 @@
-"""Claims about what an attempt's facts mean."""
+"""Classifying the result of a send and deciding what happens to the delivery."""
 
 from datetime import UTC, datetime
 

@@ -1,4 +1,4 @@
-"""Claims about the end of a receipt and its story."""
+"""When a receipt closes, and how its timeline is built."""
 
 from datetime import UTC, datetime, timedelta
 
@@ -69,7 +69,7 @@ def test_a_receipt_closes_exactly_when_nothing_is_owed_and_says_what_is_missing(
 def test_a_redrive_reopens_a_closed_receipt_and_the_ack_that_follows_closes_it(
     progress: tuple[int, int, int], redriven: bool
 ) -> None:
-    """Taking an ack or a discarded letter back owes one delivery more; its ack is then the last."""
+    """Re-driving an acked or discarded delivery makes it the only outstanding one, so its ack closes the receipt."""
     expected, acked, discarded = progress
     if closes(expected, acked, discarded=discarded, redriven=redriven) is None:
         return

@@ -1,4 +1,4 @@
-"""The table of refusals says what the policy does."""
+"""The documentation's table of egress rejections matches the policy."""
 
 from ipaddress import ip_network
 
@@ -33,7 +33,7 @@ def test_each_range_in_the_table_is_refused_for_its_reason_and_opened_by_what_st
         refusal = judge_address(EgressPolicy(), ip)
         assert refusal is not None
         if refusal.reason is not reason:
-            continue  # another row's range begins or ends in this one
+            continue  # Another row's range overlaps this one.
         by_switch = judge_address(EgressPolicy(allow_private=True), ip) is None
         by_range = judge_address(EgressPolicy(allow_cidrs=(network,)), ip) is None
         by_address = judge_address(EgressPolicy(allow_cidrs=(ip_network(ip),)), ip) is None

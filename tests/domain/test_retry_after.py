@@ -1,4 +1,4 @@
-"""Claims about reading `Retry-After`."""
+"""Parsing the `Retry-After` header."""
 
 from datetime import UTC, datetime, timedelta, timezone
 from email.utils import format_datetime

@@ -1,4 +1,4 @@
-"""Claims about event types, patterns and the rule set."""
+"""Event types, subscription patterns and routing."""
 
 from itertools import product
 from uuid import UUID
@@ -31,7 +31,7 @@ def routed(event_type: str, *wanted: str) -> bool:
 
 
 def says(pattern: str, event_type: str) -> bool:
-    """Whether a pattern matches, by the contract's words and one segment after the other."""
+    """Match a pattern segment by segment, as a reference implementation."""
     wanted, has = pattern.split("."), event_type.split(".")
     if wanted[-1] != "*":
         return wanted == has
@@ -165,7 +165,7 @@ def test_rules_that_were_changed_route_like_those_that_were_read_anew(before: by
     def drawn(chosen: bytes) -> dict[int, Rule]:
         return {
             n % 6: rule(n % 6, PATTERNS[n % len(PATTERNS)], tenant=TENANTS[n % 6 // 3]) for n in chosen
-        }  # an endpoint never changes its tenant
+        }  # An endpoint never changes its tenant.
 
     had, has = drawn(before), drawn(after)
     gone = [(each.tenant, each.endpoint_id) for n, each in had.items() if n not in has]
@@ -173,7 +173,7 @@ def test_rules_that_were_changed_route_like_those_that_were_read_anew(before: by
     changed = RuleSet(1, had.values()).changed(2, has.values(), gone)
 
     anew = RuleSet(2, has.values())
-    assert changed._tenants.keys() == anew._tenants.keys()  # who has no rule left takes no place
+    assert changed._tenants.keys() == anew._tenants.keys()  # A tenant with no rules uses no memory.
     for tenant in TENANTS:
         assert set(changed.of(tenant)) == set(anew.of(tenant))
         for event_type in TYPES:

@@ -1,4 +1,4 @@
-"""Claims about the table of retries in the documentation."""
+"""The documentation's table of retry schedules."""
 
 import re
 

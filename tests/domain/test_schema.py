@@ -1,4 +1,4 @@
-"""Claims about the names of schemas."""
+"""Parsing schema names and versions."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about which JSON Schemas are taken, and how much work each is."""
+"""Which JSON Schemas are accepted, and their estimated validation cost."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def refusal(schema: object) -> InvalidSchema:
 
 
 def doubling(levels: int, keyword: str = "allOf") -> dict[str, Any]:
-    """A schema that doubles with each level once its references are written out."""
+    """Build a schema whose expanded size doubles with each level."""
     twice = [{"$ref": "#/$defs/{}"}, {"$ref": "#/$defs/{}"}]
     defs: dict[str, Any] = {}
     for level in range(levels):
@@ -83,7 +83,7 @@ def test_no_other_dialect_is_taken(named: object) -> None:
 def test_no_part_of_a_schema_is_of_another_dialect(
     around: Callable[[dict[str, object]], dict[str, object]], place: str
 ) -> None:
-    """But it may name the one, and data that looks like a schema is data."""
+    """A subschema may name the supported dialect, and data that looks like a schema is not checked."""
     named = {"$schema": "http://json-schema.org/draft-07/schema#"}
     assert refusal(around({**named})).pointer == f"{place}/$schema"
     examine(around({"$schema": DIALECT}))
@@ -154,7 +154,7 @@ def test_an_id_within_is_refused() -> None:
         {"$defs": {"a": {"$ref": "#/$defs/b"}, "b": {"$ref": "#/$defs/a"}}, "$ref": "#/$defs/a"},
         {"$dynamicAnchor": "n", "allOf": [{"$dynamicRef": "#n"}]},
         {"items": {"anyOf": [{"if": {"$ref": "#/items"}}]}},
-        # the way into the circle goes into the data, the circle itself does not
+        # The path into the cycle descends into the data, but the cycle itself does not.
         {"$defs": {"a": {"items": {"$ref": "#/$defs/b"}, "not": {"$ref": "#/$defs/b"}}, "b": {"$ref": "#/$defs/a"}}},
         {"dependentSchemas": {"a": {"$ref": "#"}}},
     ],

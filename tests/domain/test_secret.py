@@ -1,4 +1,4 @@
-"""A secret gets out by being exposed on purpose, and in no other way."""
+"""A secret's text is available only through `expose`."""
 
 import copy
 import json
@@ -14,7 +14,7 @@ TEXT = "whsec_do-not-print-me"
 
 @dataclass(frozen=True)
 class Holder:
-    """Something with a secret inside."""
+    """A dataclass that contains a secret."""
 
     secret: Secret
 
@@ -26,8 +26,8 @@ def test_exposing_gives_the_text() -> None:
 def test_no_printable_form_shows_the_text() -> None:
     secret = Secret(TEXT)
     holder = Holder(secret)
-    forms = [str(secret), repr(secret), f"{secret}", f"{secret:>40}", f"{secret!r}", "%s %r" % (secret, secret)]  # noqa: UP031 - logging formats like this
-    forms += [repr(holder), str({"a": [secret]}), "{0} {0!a}".format(secret)]  # noqa: UP032 - one more way to print
+    forms = [str(secret), repr(secret), f"{secret}", f"{secret:>40}", f"{secret!r}", "%s %r" % (secret, secret)]  # noqa: UP031 - logging uses this formatting style
+    forms += [repr(holder), str({"a": [secret]}), "{0} {0!a}".format(secret)]  # noqa: UP032 - another formatting style to check
     assert [form for form in forms if "print" in form or "whsec" in form] == []
 
 

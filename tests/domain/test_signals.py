@@ -1,4 +1,4 @@
-"""The three signals' marks, percentiles and normal ranges."""
+"""Thresholds, percentiles and normal ranges of the three signals."""
 
 from __future__ import annotations
 

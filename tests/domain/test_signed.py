@@ -1,4 +1,4 @@
-"""Claims about requests that come in signed."""
+"""Verifying signed incoming requests."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ AT = str(int(NOW))
 
 
 def code(body: bytes, *, secret: str = SECRET, at: str = AT) -> str:
-    """The signature by the standard library alone."""
+    """Compute the signature using only the standard library."""
     return hmac.new(secret.encode(), at.encode() + b"." + body, hashlib.sha256).hexdigest()
 
 

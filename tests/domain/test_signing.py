@@ -1,6 +1,6 @@
-"""Signatures that receivers' own libraries can check, and secrets that cannot fail at send.
+"""Signatures match the formats of receivers' libraries, and secrets are validated before any send.
 
-The vendors' libraries themselves verify whole requests in `tests/transports`.
+`tests/transports` verifies complete requests with the vendors' own libraries.
 """
 
 import base64
@@ -25,7 +25,7 @@ TEXT_PROFILES = [profile for profile in SignatureProfile if profile is not Signa
 
 
 class MessageId(UUID):
-    """An id whose text is another system's message id, for answers that are known for such ids only."""
+    """A UUID that prints as the message id in the reference libraries' test vector."""
 
     def __str__(self) -> str:
         return "msg_p5jXN8AQM9LWM0D4loKWxJek"
@@ -111,7 +111,7 @@ def test_the_prepared_key_gives_what_hmac_gives(text: str, body: bytes) -> None:
 
 def test_no_printable_form_of_a_signer_shows_its_secret() -> None:
     shown = [f"{signer!r} {signer}" for signer in (prepare(profile, (NEW, OLD)) for profile in SIGNING)]
-    assert [text for text in shown if NEW.expose() in text or "_Key" in text] == []
+    assert [text for text in shown if NEW.expose() in text or "Key" in text] == []
 
 
 def test_a_new_secret_suits_every_profile_and_decodes_to_its_entropy() -> None:
@@ -142,7 +142,7 @@ NO_STANDARD_SECRET = {
     "whsec_" + base64.urlsafe_b64encode(b"\xfb" * 24).decode(): r"\+",
     _whsec(bytes(32)).rstrip("="): "=",
     _whsec(bytes(32)) + "==": "=",
-    _whsec(bytes(32))[:-2] + "B=": r"\+",  # bits that no decoder keeps
+    _whsec(bytes(32))[:-2] + "B=": r"\+",  # The trailing bits are not canonical.
     _whsec(bytes(30))[:20] + " " + _whsec(bytes(30))[20:]: r"\+",
     "whsec_this is no base64": r"\+",
     _whsec(bytes(23)): "24.*64",

@@ -1,4 +1,4 @@
-"""What a server's settings promise, and what is said where that is not enough."""
+"""Parsing replication settings, and the advice given when they cannot guarantee the quorum."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ def test_a_quorum_of_one_asks_nothing_of_standbys() -> None:
     ],
 )
 def test_a_weaker_server_is_told_what_to_change(change: dict[str, object], words: str) -> None:
-    found = shortcoming(dataclasses.replace(STRONG, **change), 2)  # type: ignore[arg-type]  # one field of several types
+    found = shortcoming(dataclasses.replace(STRONG, **change), 2)  # type: ignore[arg-type] # The fields have different types.
     assert found is not None
     assert words in found
 

@@ -1,4 +1,4 @@
-"""A url has one reading, or it is refused: no spelling of a host reaches the resolver in a second meaning."""
+"""A URL is either unambiguous or rejected, so the host that is resolved is the host that was checked."""
 
 from urllib.parse import urlsplit
 

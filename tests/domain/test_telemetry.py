@@ -1,4 +1,4 @@
-"""Claims about the vocabulary of what happens."""
+"""Telemetry event types and their broadcast."""
 
 import dataclasses
 
@@ -45,9 +45,9 @@ def test_what_happened_cannot_be_changed() -> None:
     reaped = LeasesReaped(3)
 
     with pytest.raises(dataclasses.FrozenInstanceError):
-        reaped.count = 4  # type: ignore[misc]  # the claim is that this fails
+        reaped.count = 4  # type: ignore[misc] # This assignment must fail.
     with pytest.raises(AttributeError):
-        ACKED.attempt = 2  # type: ignore[misc]  # the claim is that this fails
+        ACKED.attempt = 2  # type: ignore[misc] # This assignment must fail.
 
 
 def test_a_happening_has_the_name_of_its_kind_in_lines() -> None:

@@ -1,4 +1,4 @@
-"""An attempt continues its event's trace, and an invalid field never travels on."""
+"""An attempt continues its event's trace, and an invalid `traceparent` is never forwarded."""
 
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES, TraceParent, next_traceparent, read_traceparent
 

@@ -1,4 +1,4 @@
-"""The account of a verification: what it keeps, what it says, and that it stays small."""
+"""Building a verification report, which stays bounded in size."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def test_what_has_no_fault_and_comes_out_even_is_right() -> None:
     replace(RIGHT, tally=replace(RIGHT.tally, matched=4)),
     replace(RIGHT, unaccounted=1),
     replace(RIGHT, faults=(FaultsFound(FaultKind.HASH_MISMATCH, 1, ("rcp_1",)),)),
-])  # fmt: skip # three verdicts
+])  # fmt: skip # One case per line.
 def test_whatever_is_wrong_spoils_the_verdict(wrong: Verification) -> None:
     assert not wrong.ok
 
