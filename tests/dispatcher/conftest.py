@@ -1,4 +1,4 @@
-"""What the tests of this room share: a house to work in and a receiver to send to."""
+"""Fixtures for the dispatcher tests: a harness and a webhook receiver."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def house(database_dsn: str, database: Database) -> House:
 
 @pytest.fixture
 def housekeeping(house: House) -> None:
-    """Run the housekeeping loops too. Their first rounds cost more than most tests do."""
+    """Also run the maintenance loops. They are off by default because their first rounds cost more than most tests."""
     house.housekeeping = True
 
 

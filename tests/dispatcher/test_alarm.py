@@ -1,4 +1,4 @@
-"""The alarm rings when it should, and a ring is not lost."""
+"""A wakeup fires on time and never loses a notification."""
 
 from __future__ import annotations
 

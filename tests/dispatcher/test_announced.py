@@ -1,4 +1,4 @@
-"""What a leader remembers of what it has announced: what is news, what is forgotten, and how much it may be."""
+"""The leader's record of announced deliveries: selecting new ones, forgetting old ones, and bounding the total."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def test_what_is_stale_is_announced_again_and_what_is_not_is_not() -> None:
 @pytest.mark.parametrize(
     ("after", "resume_after", "left"),
     [(FIRST_LANE, FIRST_LANE, 1), (LANE, FIRST_LANE, 3), (FIRST_LANE, LANE, 1), (OTHER, LAST, 3)],
-    ids=["all lanes", "those behind it", "those up to it", "other ones"],
+    ids=["all endpoints", "endpoints after it", "endpoints up to it", "other endpoints"],
 )
 def test_a_lane_is_forgotten_once_a_look_has_passed_it_in_vain(after: UUID, resume_after: UUID, left: int) -> None:
     memory = Announced()
@@ -86,7 +86,7 @@ def test_a_lane_is_forgotten_once_a_look_has_passed_it_in_vain(after: UUID, resu
 
 
 def in_doubt(number: int) -> list[ReadyLane]:
-    """So many lanes that did not answer last time, with one row each."""
+    """Return queues of endpoints whose last request got no response, with one row each."""
     return [
         dataclasses.replace(lane(1, 100_000 + each, endpoint=UUID(int=100_000 + each)), is_doubtful=True)
         for each in range(number)
@@ -127,10 +127,10 @@ def test_no_number_of_lanes_in_doubt_leaves_one_that_answers_less() -> None:
     assert memory.news(look(*in_doubt(6_000), healthy), 6.0) == alone.news(look(healthy), 6.0)
 
 
-@pytest.mark.parametrize("is_doubtful", [False, True], ids=["that answer", "in doubt"])
-@pytest.mark.parametrize("count", slow_after(1, [1, 30]), ids=["of one row", "deep"])
+@pytest.mark.parametrize("is_doubtful", [False, True], ids=["healthy", "suspect"])
+@pytest.mark.parametrize("count", slow_after(1, [1, 30]), ids=["one row", "deep"])
 def test_where_lanes_are_more_than_places_each_has_its_turn(is_doubtful: bool, count: int) -> None:
-    """Whatever is announced is claimed before the next look, and something else is due in its stead."""
+    """Every announced delivery is claimed before the next scan, and another becomes due in its place."""
     memory, told = Announced(most=100), dict.fromkeys(range(1, 151), 0)
     for now in range(41):
         lanes = []

@@ -1,4 +1,4 @@
-"""What every kind of answer leads to, from the receiver's bytes to the rows that a person is shown."""
+"""The outcome of each kind of response, from the receiver's bytes to the stored delivery and attempt."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from tests.support.scripted_server import OK, Peer, Script, ScriptedServer, answ
 from tests.support.variants import slow_after
 
 SLOW = {"base_seconds": 600.0, "max_seconds": 600.0}
-"""A retry that does not come while a test looks."""
+"""A retry delay that outlasts any test."""
 
 ACCEPTED = (200, 201, 202, 204, 206, 207, 226, 299)
 REDIRECTED = (300, 301, 304, 307)
@@ -49,7 +49,7 @@ class Seen:
 
 
 async def after_one_attempt(house: House, urls: dict[str, str], limits: SendLimits = PATIENT) -> dict[str, Seen]:
-    """Deliver one event to each of the urls, and look once each was tried."""
+    """Send one event to each URL and return the state after the first attempts."""
     endpoints = {name: await house.endpoint(url, retry=SLOW) for name, url in urls.items()}
     async with house.dispatching(limits=limits):
         receipts = {name: await house.event(endpoint) for name, endpoint in endpoints.items()}
@@ -113,9 +113,9 @@ SHORT = {"base_seconds": ORDINARY_SECONDS, "max_seconds": ORDINARY_SECONDS}
 
 
 async def waits_after(house: House, scripts: dict[str, Script]) -> dict[str, float]:
-    """For how many seconds, from the recorded attempt, each delivery waits whose endpoint answers so.
+    """Return each delivery's retry delay in seconds, measured from its recorded attempt.
 
-    The wait starts when the attempt is recorded, so each result also includes a part of the time that this call took.
+    The delay starts when the attempt is recorded, so each result also includes part of this call's duration.
     """
     with ExitStack() as stack:
         servers = {name: stack.enter_context(ScriptedServer(script)) for name, script in scripts.items()}
@@ -132,12 +132,12 @@ async def waits_after(house: House, scripts: dict[str, Script]) -> dict[str, flo
 
 
 SPREAD = 1.2
-"""A wish of the endpoint is spread by up to a fifth, and only upwards."""
+"""Jitter lengthens a Retry-After delay by up to 20% and never shortens it."""
 
 
 @pytest.mark.parametrize("status", slow_after(1, [429, 503]))
 async def test_every_form_of_a_retry_after_moves_the_next_try_to_its_instant(house: House, status: int) -> None:
-    """An instant of whole seconds is up to one nearer than it was asked for."""
+    """An HTTP date has whole seconds, so it can be up to one second earlier than requested."""
     began = time.monotonic()
     scripts = {name: answers(status, in_120_seconds(form)) for name, form in FORMS.items()}
     scripts["seconds"] = answers(status, "120")
@@ -168,7 +168,7 @@ async def test_a_retry_after_is_at_most_an_hour_and_the_longest_of_several_count
 
 @pytest.mark.slow
 async def test_a_second_negative_retry_after_waits_the_ordinary_delay_again(house: House) -> None:
-    """-5, then -1; each of them an attempt."""
+    """Retry-After is -5, then -1. Each response counts as an attempt."""
     first, second = (f"HTTP/1.1 429 Word\r\nRetry-After: {n}\r\nContent-Length: 0\r\n\r\n".encode() for n in (-5, -1))
     with ScriptedServer(answering(first, second, OK)) as server:
         endpoint = await house.endpoint(server.url(), retry={"base_seconds": 0.2, "max_seconds": 0.4})
@@ -206,7 +206,7 @@ def reset_after_request(peer: Peer) -> None:
 
 
 def tls_faults(authority: Authority) -> dict[str, tuple[ssl.SSLContext | None, ErrorClass]]:
-    """Servers whose handshake does not hold, and what each of them is told as."""
+    """Return TLS contexts whose handshake fails, each with its expected error class."""
     good = authority.issue("here.test")
     old = good.context()
     with pytest.warns(DeprecationWarning, match="TLSv1"):
@@ -225,7 +225,7 @@ def tls_faults(authority: Authority) -> dict[str, tuple[ssl.SSLContext | None, E
 
 
 async def test_each_failure_on_the_way_has_its_class_and_is_tried_again(house: House, tmp_path: Path) -> None:
-    """None of them has a status, and none is permanent."""
+    """These failures have no status code, and none is permanent."""
     authority = Authority()
     faults = tls_faults(authority)
     expected = {name: error for name, (_, error) in faults.items()}
@@ -253,7 +253,9 @@ async def test_each_failure_on_the_way_has_its_class_and_is_tried_again(house: H
     assert {each.attempt.status_code for each in found.values()} == {None}
     assert {each.attempt.outcome_class for each in found.values()} == {OutcomeClass.RETRYABLE}
     assert {each.delivery.status for each in found.values()} == {DeliveryStatus.PENDING}
-    assert len({each.delivery.last_error for each in found.values()}) == len(found), "a person can tell them apart"
+    assert len({each.delivery.last_error for each in found.values()}) == len(found), (
+        "each failure must have a distinct message"
+    )
     for name, each in found.items():
         wait = (each.delivery.due_at - each.attempt.at).total_seconds()
         assert 600.0 <= wait <= 600.0 + elapsed, name
@@ -264,7 +266,7 @@ async def test_each_failure_on_the_way_has_its_class_and_is_tried_again(house: H
 async def test_what_is_turned_away_while_its_endpoint_is_changed_is_sent_again_as_that_is_now(
     house: House, receiver: Receiver, status: int
 ) -> None:
-    """A receiver that went over to a new secret turns away what was signed before; a server that moved is gone."""
+    """A receiver may reject a request that used the old secret or URL. The retry uses the new configuration."""
     async with Gate() as gate, house.dispatching():
         endpoint = await house.endpoint(gate.url)
         receipt = await house.event(endpoint)

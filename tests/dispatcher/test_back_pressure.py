@@ -1,4 +1,4 @@
-"""What cannot be written holds up what is claimed and what is sent, and for no longer than it has to."""
+"""Failing outcome writes limit claiming and sending, but only while the failure lasts."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ EVENTS = 24
 
 
 class Recording:
-    """The store's recording, which fails by `fault` as long as there is one; `failed` counts how often it did."""
+    """A patch for `Queue.record` that raises `error` while it is set. `failed` counts the failures."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.fault: Exception | None = None
@@ -59,7 +59,7 @@ async def test_no_more_is_claimed_than_there_is_room_for_while_outcomes_cannot_b
     recording.fault = StoreUnavailable("away")
     async with house.dispatching(SMALL):
         receipts = await house.events(EVENTS, endpoint)
-        # each round of the recorder waits twice as long: time for many claims, if there were any
+        # The recorder doubles its delay each round, which leaves time for any excess claims to happen.
         await house.until(lambda: recording.failed >= 4 and len(receiver.received()) >= SENDS)
         assert len(receiver.received()) <= claimed(house) <= SENDS + AHEAD
         recording.fault = None
@@ -77,7 +77,7 @@ async def test_a_lane_that_an_answer_closed_stays_shut_while_that_cannot_be_writ
         await house.events(5, throttled)
         await house.until(lambda: recording.failed > 0)
         await house.event(await house.endpoint(receiver.url("/ok")))
-        # the claimer goes round for the others, and passes the lane each time
+        # The claimer keeps serving other endpoints and skips the throttled one.
         await house.until(lambda: recording.failed >= 4 and len(receiver.received("/ok")) == 1)
         assert len(receiver.received("/429")) == 1
         recording.fault = None

@@ -1,4 +1,4 @@
-"""A broker that takes one thing and refuses or loses the next is done without, in a few lines, on a real server."""
+"""The dispatcher falls back to polling, with few mode changes, when a real broker fails intermittently."""
 
 from __future__ import annotations
 
@@ -99,13 +99,13 @@ async def test_a_broker_that_comes_and_goes_is_left_alone_for_longer_each_time(
             while time.monotonic() - began < WINDOW:
                 await house.events(5, endpoint)
                 sent += 5
-                await house.until(lambda: attempted(house) >= sent)  # noqa: B023 - it is over with this round
+                await house.until(lambda: attempted(house) >= sent)  # noqa: B023 - The lambda is not used after this iteration.
             if trigger.startswith("without"):
                 await house.until(lambda: False in modes(house))
-        # Each rest is twice as long as the one before.
+        # Each cooldown is twice as long as the previous one.
         assert modes(house).count(False) <= 2 + log2(1 + (time.monotonic() - began) / REST), modes(house)
         await house.until(lambda: modes(house)[-1])
         await house.events(5, endpoint)
         await house.until(lambda: attempted(house) >= sent + 5)
     if trigger.startswith("without"):
-        assert modes(house) == [True, False, True]  # a trial asks for what serving asks for
+        assert modes(house) == [True, False, True]  # The probe needs the same commands as normal use.

@@ -1,4 +1,4 @@
-"""Chat endpoints on their way, on a real database and real sockets, to fakes of both services with their limits."""
+"""Delivery to chat endpoints, using a real database, real sockets and rate-limited fakes of both platforms."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from relay.domain.telemetry.events import (
     ReceiptsClosed,
     RetriesScheduled,
 )
-from relay.transports.chat import Platforms
+from relay.transports.base import Platforms
 from tests.dispatcher.test_redriving import press, tried
 from tests.support.deliveries import new_id
 from tests.support.dispatching import OPEN, TENANT, House
@@ -42,17 +42,17 @@ STRICT = EgressPolicy(require_https=False, allowed_ports=None)
 
 
 def platforms(receiver: Receiver) -> Platforms:
-    """Both services, played by the receiver."""
+    """Return platform URLs that point at the receiver's fakes."""
     return Platforms(telegram=receiver.url(""), discord=receiver.url("/api"))
 
 
 def tell(receiver: Receiver, path: str) -> None:
-    """Have a chat misbehave."""
+    """Configure a fake chat's errors or rate limit."""
     assert httpx.post(receiver.url(path), trust_env=False).status_code == 204
 
 
 def told(receiver: Receiver, path: str) -> list[Any]:
-    """The messages that stand there."""
+    """Return the messages that a fake chat has accepted."""
     data: list[Any] = httpx.get(receiver.url(path), trust_env=False).json()["data"]
     return data
 
@@ -89,7 +89,7 @@ async def test_an_event_becomes_a_message_and_its_receipt_closes(
 async def test_whatever_the_payload_is_the_service_takes_the_message(
     house: House, receiver: Receiver, url: str, secret: str
 ) -> None:
-    """The fake counts UTF-16 units and refuses what is longer."""
+    """The fake counts UTF-16 code units and rejects messages that are too long."""
     payloads = [b"", b"\xff\xfe", b" ", "\U0001f680".encode() * 9000, b'"' + b"x" * 9000 + b'"']
     endpoint = await house.chat(url, secret=secret)
     async with house.dispatching(platforms=platforms(receiver)):
@@ -115,7 +115,7 @@ GONE = [
 async def test_a_chat_that_is_gone_is_disabled_and_what_else_it_is_owed_is_held(
     house: House, receiver: Receiver, chat: tuple[str, str], error: str, words: str
 ) -> None:
-    """One bad token must not go on: too many of its answers get this machine banned for all."""
+    """Sending must stop: too many requests with a bad token get this host banned for every endpoint."""
     url, secret = chat
     endpoint = await house.chat(url, secret=secret, max_in_flight=1)
     tell(receiver, f"{CONTROL[url]}?error={error}")
@@ -147,7 +147,7 @@ PERMANENT = [
 async def test_a_message_that_is_refused_is_not_tried_again(
     house: House, receiver: Receiver, chat: tuple[str, str], error: str, words: str
 ) -> None:
-    """No 20 retries of a hopeless 400; the next message goes on."""
+    """A permanent 400 gets one attempt and does not block the next message."""
     url, secret = chat
     endpoint = await house.chat(url, secret=secret)
     tell(receiver, f"{CONTROL[url]}?error={error}&times=1")
@@ -195,7 +195,7 @@ async def test_a_group_that_moved_is_told_with_its_new_id_and_followed(house: Ho
 async def test_a_wait_that_only_the_body_names_holds_the_lane(
     house: House, receiver: Receiver, chat: tuple[str, str], error: str, header: int
 ) -> None:
-    """And a 429 counts for no failure of the endpoint."""
+    """A 429 does not count as an endpoint failure."""
     url, secret = chat
     endpoint = await house.chat(url, secret=secret, max_in_flight=1)
     tell(receiver, f"{CONTROL[url]}?error={error}&retry_after=34.2&header={header}")
@@ -225,7 +225,7 @@ async def test_a_429_holds_every_lane_with_that_token_and_no_other(
     neighbour: tuple[str, str],
     stranger: tuple[str, str],
 ) -> None:
-    """All other deliveries with the same bot token are held too, and go on when the time is over."""
+    """Other deliveries with the same token are held too, and resume when the hold expires."""
     held, same, other = [
         await house.chat(url, secret=secret, max_in_flight=1) for url, secret in (chat, neighbour, stranger)
     ]
@@ -244,7 +244,6 @@ async def test_a_429_holds_every_lane_with_that_token_and_no_other(
 
 
 async def test_a_new_token_is_another_credential(house: House, receiver: Receiver) -> None:
-    """The hold of the old one is not its own."""
     held, moved = [await house.chat(url, secret=BOT, max_in_flight=1) for url in (GROUP, "telegram://-1002")]
     await house.endpoints.rotate_secret(TENANT, moved, secret_id=new_id(), secret=Secret(f"{BOT}x"), overlap_seconds=0)
     tell(receiver, f"{CONTROL[GROUP]}?error=too_many&retry_after=600")
@@ -267,7 +266,7 @@ BURSTS = [
 async def test_a_burst_past_the_limit_arrives_whole_without_beating_on_it(
     house: House, receiver: Receiver, chat: tuple[str, str], limit: str, dispatchers: int
 ) -> None:
-    """30 at once by way of many connections, where the service takes a few in a while."""
+    """Thirty messages go out concurrently to a platform that accepts only a few per interval."""
     url, secret = chat
     tell(receiver, limit)
     endpoint = await house.chat(url, secret=secret, max_in_flight=32, rate_per_second=1000.0, burst=1000)
@@ -285,7 +284,7 @@ async def test_a_burst_past_the_limit_arrives_whole_without_beating_on_it(
 async def test_a_message_that_is_sent_again_by_hand_is_a_real_request(
     house: House, receiver: Receiver, url: str, secret: str
 ) -> None:
-    """Dead, then delivered, then held by a pause, where it waits and says why."""
+    """Re-drive a dead delivery, a delivered one, and one whose endpoint is paused."""
     endpoint = await house.chat(url, secret=secret)
     tell(receiver, f"{CONTROL[url]}?error={'cannot_parse' if url == GROUP else 'invalid_form'}&times=1")
     async with house.dispatching(platforms=platforms(receiver)):
@@ -306,7 +305,7 @@ async def test_a_message_that_is_sent_again_by_hand_is_a_real_request(
 
 
 async def test_every_request_to_discord_forbids_mentions_on_the_wire(house: House, receiver: Receiver) -> None:
-    """The first send, the retry and the replay, of a message that is cut and of one that is not."""
+    """This covers the first send, a retry, a re-drive and a truncated message."""
     pings = b'{"title":"@everyone","body":"@here <@&123456789012345678> <@123456789012345678> [](@everyone)"}'
     endpoint = await house.chat("discord://4711", secret=HOOK)
     tell(receiver, "/discord/4711?error=server_error&times=1")
@@ -327,7 +326,6 @@ async def test_every_request_to_discord_forbids_mentions_on_the_wire(house: Hous
 @ONE_THEN_BOTH
 @pytest.mark.parametrize("host", slow_after(1, ["localhost", "127.0.0.1", "[::1]", "[::ffff:127.0.0.1]"]))
 async def test_a_platforms_private_address_is_never_dialled(house: House, url: str, secret: str, host: str) -> None:
-    """Asserted at the listener."""
     with Trap() as trap:
         base = trap.url(host).removesuffix("/hook")
         endpoint = await house.chat(url, secret=secret)
@@ -343,7 +341,6 @@ async def test_a_platforms_private_address_is_never_dialled(house: House, url: s
 async def test_a_token_is_in_nothing_that_is_stored_or_told(
     house: House, receiver: Receiver, caplog: pytest.LogCaptureFixture, url: str, secret: str, mode: str
 ) -> None:
-    """Whatever goes wrong on the way."""
     caplog.set_level(logging.DEBUG)
     endpoint = await house.chat(url, secret=secret, retry={"max_attempts": 1})
     where, policy = platforms(receiver), OPEN
@@ -373,5 +370,5 @@ async def _tables(house: House) -> list[str]:
 
 async def _rows(house: House, table: str) -> list[Any]:
     async with house.database.connection() as connection:
-        rows: list[Any] = await connection.fetch(f'select t::text as row from "{table}" t')  # noqa: S608 - its own
+        rows: list[Any] = await connection.fetch(f'select t::text as row from "{table}" t')  # noqa: S608 - The name comes from pg_tables.
     return rows

@@ -1,4 +1,4 @@
-"""Machines whose clocks are wrong. A clock comes in from outside, so here a dispatcher is simply given a wrong one."""
+"""Dispatchers with a skewed clock, which the tests inject through the runtime."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ from tests.support.world import hurried_ambient, real_ambient
 
 
 def ambient_of(minutes: int, base: Ambient | None = None) -> Ambient:
-    """The clocks of a machine whose date is so many minutes ahead."""
+    """Return a runtime whose wall clock is `minutes` ahead."""
     return replace(base or real_ambient(), now=lambda: datetime.now(UTC) + timedelta(minutes=minutes))
 
 
 async def test_two_dispatchers_ten_minutes_apart_send_everything_once(house: House) -> None:
-    """Leases and due times use the database's clock, so neither reaper takes the other's lease for expired."""
+    """Leases and due times use the database's clock, so neither reaper expires the other dispatcher's leases."""
     async with Gate() as gate, AsyncExitStack() as stack:
         endpoint = await house.endpoint(gate.url)
         for minutes in (5, -5):
@@ -77,7 +77,7 @@ async def test_a_wrong_clock_does_not_show_in_how_long_a_delivery_took(
 
 @pytest.mark.parametrize("minutes", slow_after(1, [5, -5]))
 async def test_a_wrong_clock_reads_a_date_in_retry_after_by_the_databases(house: House, minutes: int) -> None:
-    """With the machine's own, two minutes would be none, or seven."""
+    """By the local clock, the two-minute delay would be zero or seven minutes."""
     began = time.monotonic()
     at = format_datetime(datetime.now(UTC) + timedelta(seconds=120), usegmt=True)
     answer = f"HTTP/1.1 503 No\r\nRetry-After: {at}\r\nContent-Length: 0\r\n\r\n".encode()
@@ -94,7 +94,7 @@ async def test_a_wrong_clock_reads_a_date_in_retry_after_by_the_databases(house:
 
 @pytest.mark.parametrize("minutes", slow_after(2, [5, 0, -5]))
 async def test_by_how_much_a_clock_is_wrong_is_told(house: House, minutes: int) -> None:
-    """What the way to the database takes is no difference."""
+    """The round trip to the database does not count as skew."""
     began = time.monotonic()
     async with house.dispatching(ambient=ambient_of(minutes)):
         await house.until(lambda: bool(house.heard(ClockCompared)))
@@ -105,7 +105,7 @@ async def test_by_how_much_a_clock_is_wrong_is_told(house: House, minutes: int) 
 
 @pytest.mark.parametrize("minutes", slow_after(1, [60, -60]))
 async def test_a_wrong_clock_signs_with_the_databases_time(house: House, receiver: Receiver, minutes: int) -> None:
-    """Receivers allow 300 seconds: signed by the machine's own, nothing would ever verify."""
+    """Receivers tolerate 300 seconds, so a signature with the local time would never verify."""
     endpoint = await house.endpoint(receiver.url("/verify"))
     async with house.dispatching(ambient=ambient_of(minutes)):
         await house.event(endpoint)

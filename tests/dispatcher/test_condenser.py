@@ -1,4 +1,4 @@
-"""The condenser as one of a dispatcher's loops: days come out of it, and nothing waits for it."""
+"""The stats rollup loop produces daily rows and blocks no other loop."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ AN_OLD_NAME = (
 
 async def left(house: House, table: str) -> int:
     async with house.database.connection() as connection:
-        number: int = await connection.fetchval(f"select count(*) from {table}")  # noqa: S608 # the tests' own
+        number: int = await connection.fetchval(f"select count(*) from {table}")  # noqa: S608 - The table name is a test constant.
     return number
 
 
@@ -33,7 +33,7 @@ async def rows_become(house: House, table: str, number: int) -> None:
 
 
 async def test_a_dispatcher_makes_the_days_and_lets_go_of_what_is_old(house: House) -> None:
-    """More rows than go at once, of all tenants."""
+    """The old rows span many tenants and exceed one batch."""
     await house.execute(
         "insert into dead_letter_minutes"
         " values ('acct_default', date_trunc('day', now()) - interval '1 minute', 'a', 'exhausted', 3)"
@@ -49,7 +49,6 @@ async def test_a_dispatcher_makes_the_days_and_lets_go_of_what_is_old(house: Hou
 
 
 async def test_while_no_day_can_be_made_what_is_over_goes(house: House) -> None:
-    """What somebody holds, the condenser waits for alone."""
     await house.execute(AN_OLD_NAME)
     holder = await asyncpg.connect(house.dsn)
     try:
@@ -65,6 +64,6 @@ async def test_while_no_day_can_be_made_what_is_over_goes(house: House) -> None:
 
 
 def handled(ear: Ear, loop: Loop) -> int | None:
-    """How much a loop has done so far, None before its first round is over."""
+    """Return the number of items that a loop has handled, or None before its first round ends."""
     rounds = [each.handled for each in ear.of(LoopSucceeded) if each.loop is loop]
     return sum(rounds) if rounds else None

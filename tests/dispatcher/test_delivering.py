@@ -1,4 +1,4 @@
-"""One delivery's way, on a real database and real sockets."""
+"""The life cycle of a delivery, using a real database and real sockets."""
 
 from __future__ import annotations
 
@@ -107,7 +107,7 @@ async def test_a_429_holds_the_lane_for_as_long_as_it_asks(house: House, receive
     async with house.dispatching():
         receipts = await house.events(3, endpoint)
         await house.until(lambda: bool(house.heard(LaneHeld)))
-        # a healthy endpoint's delivery passes meanwhile, so the claimer has been round
+        # A delivery to a healthy endpoint proves that the claimer has run again.
         await house.event(await house.endpoint(receiver.url("/ok")))
         await house.until(lambda: bool(house.heard(ReceiptsClosed)))
     assert house.heard(LaneHeld)[0].seconds == 600

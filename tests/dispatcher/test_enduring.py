@@ -1,4 +1,4 @@
-"""Whatever fails on this side: nothing is lost, and nobody's work is overwritten."""
+"""Failures inside Relay lose no delivery and overwrite no other worker's result."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.queue.deliveries import FIRST_LANE
 from relay.store.queue.wakeups import WakeupSender
-from relay.transports.http import HttpDestination
+from relay.transports.http.request import HttpDestination
 from tests.store.world import only
 from tests.support.deliveries import new_id
 from tests.support.dispatching import DEADLINE, RETRY, TENANT, TUNING, House
@@ -98,7 +98,7 @@ async def test_a_reaped_lease_cannot_record_its_outcome(house: House) -> None:
     async with Gate() as gate, house.dispatching():
         receipt = await house.event(await house.endpoint(gate.url))
         visit = await gate.visit(DEADLINE)
-        # somebody else takes the delivery over while the answer is still under way; in a closed lane it then stays
+        # The lease is reaped while the response is pending. Pausing the endpoint prevents a new claim.
         await house.execute("update endpoints set status = 'paused'")
         await house.execute("update deliveries set lease_until = now() - interval '1 second'")
         await house.queue.reap(batch=10)
@@ -212,7 +212,7 @@ async def test_outcomes_are_written_after_the_database_was_away(house: House, re
 async def test_one_outcome_that_the_database_refuses_does_not_hold_up_the_others(
     house: House, receiver: Receiver, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # a status that no column holds stands for any value that the database will not take
+    # A NUL character in the snippet stands in for any value that the database rejects.
     monkeypatch.setattr(
         "relay.dispatcher.pipeline.recorder.snippet_text", lambda body: "\x00" if b"slow" in body else "ok"
     )
@@ -235,7 +235,7 @@ async def test_a_bug_while_judging_one_answer_returns_its_permits_and_spares_the
         if not broken:
             broken.append(flight)
             raise RuntimeError("a bug")
-        judge(self, flight, *rest)  # type: ignore[arg-type] # passed through as it came
+        judge(self, flight, *rest)  # type: ignore[arg-type] # The arguments are passed through unchanged.
 
     monkeypatch.setattr(Launcher, "_judge", buggy)
     endpoint = await house.endpoint(receiver.url("/ok"))
@@ -273,7 +273,7 @@ async def test_a_fresh_event_wakes_an_idle_dispatcher_long_before_its_poll(house
 async def test_a_wake_up_that_comes_before_what_it_tells_of_is_committed_costs_a_poll_and_no_more(
     house: House, receiver: Receiver
 ) -> None:
-    """Whoever is woken finds nothing, and there is no other wake-up and no later traffic."""
+    """The woken dispatcher finds nothing, and no other wakeup or traffic follows."""
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with house.dispatching():
         async with house.database.transaction() as connection:
@@ -286,7 +286,7 @@ async def test_a_wake_up_that_comes_before_what_it_tells_of_is_committed_costs_a
 
 
 def claims(house: House) -> int:
-    """How often it was asked what is due."""
+    """Return the number of claim rounds so far."""
     return sum(each.loop is Loop.CLAIMER for each in house.heard(LoopSucceeded))
 
 
@@ -324,7 +324,7 @@ async def test_leases_of_a_claim_whose_addresses_could_not_be_read_are_handed_ba
     async def once(self: Directory, claimed: Any) -> Any:
         if not failed:
             failed.append(len(claimed))
-            raise StoreUnavailable("away for a moment")
+            raise StoreUnavailable("briefly unavailable")
         return await addresses(self, claimed)
 
     monkeypatch.setattr(Directory, "addresses", once)

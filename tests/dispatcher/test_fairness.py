@@ -1,6 +1,6 @@
-"""What hangs, refuses or has no address has its share of a dispatcher, and no more; what answers has the rest.
+"""Failing endpoints get a bounded share of a dispatcher, and healthy endpoints get the rest.
 
-All of it without a broker and with one, where nothing is owed before the broker serves.
+Each test runs with and without a broker. With one, deliveries are enqueued only after the broker is active.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ HANGING: dict[str, Any] = {
     "limits": replace(PATIENT, silence_seconds=HANGING_SECONDS),
     "timeout_seconds": HANGING_SECONDS,
 }
-"""What hangs goes on hanging as long as a test runs, however slow its machine is. A send that came to its end would
-give its place to the next, and after a stall of this process it says nothing about its endpoint, which has its first
-window again then."""
+"""Timeouts that keep a request hanging for the whole test, even on a slow machine. A finished send would free its slot,
+and after a process stall it would also reset its endpoint to the initial window.
+"""
 
 PERMITS = 16
 LEASE_SECONDS = HANGING_SECONDS + 60.0
@@ -54,7 +54,7 @@ def stream(request: pytest.FixtureRequest) -> MemoryStream | None:
 
 @asynccontextmanager
 async def dispatching(house: House, stream: MemoryStream | None, *arguments: Any, **how: Any) -> AsyncIterator[None]:
-    """A dispatcher that runs inside the block, and claims by way of its broker if it has one."""
+    """Run a dispatcher for the duration of the block, with a broker if `stream` is given."""
     broker = None if stream is None else MemoryBroker(stream, consumer="one", emit=house.ear)
     async with house.dispatching(*arguments, broker=broker, **how):
         if stream is not None:
@@ -77,13 +77,13 @@ def failed(house: House) -> int:
 
 
 async def owe(house: House, number: int, *endpoints: UUID) -> None:
-    """So many deliveries, in turn."""
+    """Enqueue `number` deliveries round-robin across the endpoints."""
     async with house.database.connection() as connection:
         await bulk.owe(connection, number, list(endpoints))
 
 
 async def delivered(house: House) -> Counter[UUID]:
-    """How many deliveries each endpoint has got, as recorded."""
+    """Return the number of completed deliveries per endpoint."""
     async with house.database.connection() as connection:
         rows = await connection.fetch("select endpoint_id from deliveries where status = 'delivered'")
     return Counter(row[0] for row in rows)
@@ -92,7 +92,7 @@ async def delivered(house: House) -> Counter[UUID]:
 async def test_where_permits_are_scarce_every_endpoint_that_answers_has_its_share(
     house: House, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
-    """Eight endpoints that answer after a while want four times the permits that there are."""
+    """Eight slow endpoints request four times the available slots."""
     lanes = [await house.endpoint(receiver.url("/slow?ms=50"), max_in_flight=16) for _ in range(8)]
     tuning = replace(TUNING, concurrency=32, claim=replace(TUNING.claim, batch=32))
     async with dispatching(house, stream, tuning):
@@ -100,7 +100,7 @@ async def test_where_permits_are_scarce_every_endpoint_that_answers_has_its_shar
         for number in (200, 360):
             await until_closed(house, number)
             shares = await delivered(house)
-            # a lane may be one window ahead just by having been claimed last
+            # An endpoint can be one window ahead only because it was claimed last.
             assert 2 * min(shares[lane] for lane in lanes) >= max(shares.values()) - 16, shares
 
 
@@ -116,7 +116,7 @@ async def test_an_endpoint_that_hangs_with_a_deep_backlog_keeps_its_first_window
             for number in range(10):
                 await house.event(healthy)
                 await until_closed(house, number + 1)
-            assert failed(house) == 0, "it hangs still"
+            assert failed(house) == 0, "the requests must still be hanging"
         assert hanging.waiting == 0
 
 
@@ -132,7 +132,7 @@ async def test_endpoints_in_doubt_share_half_of_the_permits(
             await hanging.visits(PERMITS // 2, DEADLINE)
             await house.events(50, healthy)
             await until_closed(house, 50)
-            assert failed(house) == 0, "they hang still"
+            assert failed(house) == 0, "the requests must still be hanging"
         assert hanging.waiting == 0
 
 
@@ -141,7 +141,7 @@ async def test_a_hundred_dead_endpoints_hold_up_no_healthy_one(
     house: House, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
     with socket.socket() as unused:
-        unused.bind(("127.0.0.1", 0))  # nobody listens: connections are refused
+        unused.bind(("127.0.0.1", 0))  # The socket does not listen, so connections are refused.
         refused = f"http://127.0.0.1:{unused.getsockname()[1]}/"
         async with Gate() as hanging:
             urls = [hanging.url] * 34 + [refused] * 33 + [f"http://dead-{number}.invalid/" for number in range(33)]
@@ -153,13 +153,13 @@ async def test_a_hundred_dead_endpoints_hold_up_no_healthy_one(
                 for number in range(20):
                     await house.event(*healthy)
                     await until_closed(house, number + 1)
-            assert hanging.waiting == 0, "what hangs got its first windows and no more"
+            assert hanging.waiting == 0, "hanging endpoints must get only their initial windows"
 
 
 async def test_a_receiver_that_answers_429_over_and_over_is_charged_for_requests_alone(
     house: House, stream: MemoryStream | None
 ) -> None:
-    """What waits behind the hold spends nothing, and so nothing dies although few attempts are allowed."""
+    """Held deliveries use no attempts, so none is dead-lettered despite the low attempt limit."""
     owed, refusals = 16, 6
     async with Gate() as gate:
         endpoint = await house.endpoint(gate.url, max_in_flight=1)

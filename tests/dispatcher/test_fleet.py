@@ -1,6 +1,6 @@
-"""Deliveries through a broker: what is announced, who claims it, and that nothing is lost or doubled by it.
+"""Delivery through a broker: announcing, claiming, and avoiding lost or duplicate deliveries.
 
-The broker is the one in memory, which passes the suite that Redis passes; the database is real.
+The database is real. The broker is the in-memory one, which passes the same conformance suite as Redis.
 """
 
 from __future__ import annotations
@@ -53,17 +53,16 @@ def consumer(house: House, stream: MemoryStream, name: str = "one") -> MemoryBro
 
 
 def tuned(base=TUNING, **changes):
-    """Return the tuning with a short drain and these changes to the consumer's limits."""
+    """Return the configuration with a short drain and the given consumer limits."""
     return replace(base, drain_seconds=0.1, consumer=ConsumerTuning(**changes))
 
 
 def attempted(house: House) -> Counter[UUID]:
-    """How often each delivery was attempted, as recorded."""
+    """Return the number of recorded attempts per delivery."""
     return Counter(fact.delivery_id for told in house.heard(AttemptsRecorded) for fact in told.attempts)
 
 
 async def until_attempted(house: House, number: int) -> None:
-    """Return once so many deliveries were attempted."""
     await house.until(lambda: len(attempted(house)) >= number)
 
 
@@ -72,7 +71,7 @@ def modes(house: House) -> list[bool]:
 
 
 async def until_standing(broker: Broker, *, unread: int, pending: int) -> None:
-    """Return once the broker holds just that."""
+    """Wait until the broker has exactly these numbers of unread and pending messages."""
 
     async def is_standing() -> bool:
         standing = await broker.standing()
@@ -82,12 +81,12 @@ async def until_standing(broker: Broker, *, unread: int, pending: int) -> None:
 
 
 async def quiet(broker: Broker) -> None:
-    """Return once everything that was announced is acknowledged."""
+    """Wait until every announcement is acknowledged."""
     await until_standing(broker, unread=0, pending=0)
 
 
 async def until_asked(stream: MemoryStream, call: str, times: int) -> None:
-    """Return once the broker was asked this so often."""
+    """Wait until the broker method `call` has been called at least `times` times."""
 
     async def is_asked() -> bool:
         return stream.calls.get(call, 0) >= times
@@ -96,12 +95,12 @@ async def until_asked(stream: MemoryStream, call: str, times: int) -> None:
 
 
 async def holding_two_of_four(house: House, gate: Gate, endpoint: UUID, stream: MemoryStream) -> None:
-    """Return once two deliveries are at the gate, and one message with two more is held."""
+    """Wait until two deliveries are in flight and the consumer holds one message with two more."""
     await stream.until_consumed()
     await house.events(4, endpoint)
     await gate.visits(2, DEADLINE)
     await until_standing(consumer(house, stream, "looks"), unread=0, pending=1)
-    # it has tried to read, has claimed what it could of what it read then, and reads on
+    # By the third read, the consumer has claimed as much of the message as it can.
     await until_asked(stream, "receive", 3)
 
 
@@ -151,7 +150,7 @@ async def test_two_dispatchers_share_what_is_announced_and_send_nothing_twice(
 async def test_a_dispatcher_that_comes_later_has_its_window_full_while_more_is_due_than_both_take(
     house: House, stream: MemoryStream
 ) -> None:
-    """What was announced before sits with the first one, whose window is full."""
+    """The first dispatcher holds the earlier announcements, and its window is full."""
     tuning = replace(TUNING, drain_seconds=0.1, sweep_seconds=3_600.0, heartbeat_seconds=0.2)
     async with Gate() as gate:
         endpoint = await house.endpoint(gate.url, max_in_flight=4)
@@ -168,7 +167,7 @@ async def test_a_dispatcher_that_comes_later_has_its_window_full_while_more_is_d
 async def test_the_windows_of_a_whole_fleet_are_full_again_after_each_answer(
     house: House, stream: MemoryStream
 ) -> None:
-    """Three dispatchers, and a lane that is deeper than all of their windows: the shape of a backlog."""
+    """Three dispatchers serve a backlog that is deeper than their combined windows."""
     tuning = replace(TUNING, drain_seconds=0.1, sweep_seconds=3_600.0, heartbeat_seconds=0.2)
     async with Gate() as gate, AsyncExitStack() as stack:
         endpoint = await house.endpoint(gate.url, max_in_flight=4)
@@ -182,7 +181,7 @@ async def test_the_windows_of_a_whole_fleet_are_full_again_after_each_answer(
 
 
 async def test_what_the_broker_loses_is_announced_again(house: House, receiver: Receiver, stream: MemoryStream) -> None:
-    """The stream is emptied while everything in it waits for a lane that is full."""
+    """The stream is flushed while all its messages wait for an endpoint at its concurrency limit."""
     endpoint = await house.endpoint(receiver.url("/slow?ms=30"))
     async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
         await stream.until_consumed()
@@ -238,7 +237,7 @@ async def test_ids_that_are_fed_twice_are_not_sent_twice(
 async def test_what_was_announced_before_it_was_there_is_delivered_within_a_poll(
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    """The word came before the commit, found no row and was dropped; no wake-up and no traffic follows."""
+    """The announcement precedes the commit, matches no row and is dropped. No wakeup or traffic follows."""
     endpoint = await house.endpoint(receiver.url("/ok"))
     other = consumer(house, stream, "other")
     addition = event(to=(endpoint,))
@@ -255,7 +254,7 @@ async def test_what_was_announced_before_it_was_there_is_delivered_within_a_poll
 async def test_a_retry_waits_in_the_database_and_is_sent_once_when_it_is_due(
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    """With three dispatchers, whose broker holds nothing of it meanwhile."""
+    """Three dispatchers are running, and the broker stays empty until the retry is due."""
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with AsyncExitStack() as stack:
         for number in range(3):
@@ -295,7 +294,7 @@ async def test_a_stop_drains_beside_a_broker_that_hangs(house: House, stream: Me
             await holding_two_of_four(house, gate, endpoint, stream)
             stream.freeze()
             running.stop.set()
-            await eventually(nothing_is_leased, DEADLINE, "every lease is over")
+            await eventually(nothing_is_leased, DEADLINE, "all leases are released")
             assert not running.task.done()
             stream.thaw()
 
@@ -315,7 +314,7 @@ async def test_a_stop_waits_for_a_broker_that_hangs_no_longer_than_its_bound(
 
 
 class Stuck(MemoryBroker):
-    """Has a bug where it is closed."""
+    """A broker whose `close` raises."""
 
     async def close(self) -> None:
         raise ValueError("not closed")
@@ -336,7 +335,7 @@ async def test_a_bug_in_taking_leave_of_the_broker_leaves_no_lease_behind(house:
 async def test_what_is_announced_again_while_it_is_held_leaves_nothing_at_the_broker(
     house: House, stream: MemoryStream
 ) -> None:
-    """By a sweep, say: each word of a full lane would stay pending until the lane has room."""
+    """Otherwise each repeat, such as a sweep's, would stay pending until the endpoint has capacity."""
     async with Gate() as gate:
         endpoint = await house.endpoint(gate.url, max_in_flight=2)
         async with house.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(house, stream)):
@@ -368,8 +367,8 @@ async def test_a_lane_that_hangs_costs_few_claims_and_keeps_no_other_lane(
             claims.clear()
             began = time.monotonic()
             await house.until(lambda: len(claims) >= 8)
-            # from below: a machine that is busy makes it longer
-            assert time.monotonic() - began > 1.0, "each quarter of a second is enough"
+            # This is a lower bound, so a busy machine cannot fail it.
+            assert time.monotonic() - began > 1.0, "expected about four claims per second at most"
             await house.events(20, healthy)
             await receiver.arrive(20, DEADLINE)
 
@@ -378,7 +377,7 @@ async def test_a_lane_that_hangs_costs_few_claims_and_keeps_no_other_lane(
 async def test_what_is_read_for_a_full_lane_does_not_slow_down_what_is_left_over(
     house: House, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Claims of what was just read are in vain here, since somebody has that already; then something lands."""
+    """Repeated claims of an in-flight delivery find nothing. Its completion must still trigger the next claim."""
     claims: list[Sequence[UUID]] = []
     claim_due = Queue.claim_due
 
@@ -406,7 +405,7 @@ async def test_what_is_read_for_a_full_lane_does_not_slow_down_what_is_left_over
 async def test_where_permits_are_scarce_nothing_is_let_go_for_what_is_read_after_it(
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    """What was let go stays pending at the broker until it is reclaimed."""
+    """An evicted message would stay pending at the broker until it is reclaimed."""
     lanes = [await house.endpoint(receiver.url("/slow?ms=50")) for _ in range(40)]
     tuning = replace(
         TUNING, concurrency=32, claim=replace(TUNING.claim, batch=32), consumer=ConsumerTuning(most_held=300)
@@ -418,7 +417,7 @@ async def test_where_permits_are_scarce_nothing_is_let_go_for_what_is_read_after
         for number in range(20, 801, 20):
             await until_attempted(house, number)
             most = max(most, (await other.standing()).pending)
-    assert 0 < most <= 12, "of 24 messages of fifty"
+    assert 0 < most <= 12, "at most half of the 24 messages may be pending"
 
 
 async def test_an_idle_consumer_asks_the_broker_once_per_wait(
@@ -443,7 +442,7 @@ async def test_an_idle_consumer_asks_the_broker_once_per_wait(
 async def test_where_nobody_announces_a_dispatcher_looks_by_itself(
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    """Somebody has the lock and says nothing to this broker, say one whose broker is another one."""
+    """The leader holds the lock but does not announce here, as if it used a different broker."""
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with house.database.kept_connection() as leads:
         assert await leads.fetchval("select pg_try_advisory_lock($1)", announcements.PUBLISHING_LOCK)
@@ -498,7 +497,7 @@ async def test_what_is_not_on_the_quorum_is_not_sent_because_it_was_announced(
 async def test_a_broker_that_takes_no_writes_is_told_of_once_and_used_again_when_it_does(
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    """A primary that was demoted, or cannot save: it answers what it holds all the while."""
+    """A primary that was demoted, or cannot save, still serves reads."""
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
         await stream.until_consumed()
@@ -506,7 +505,7 @@ async def test_a_broker_that_takes_no_writes_is_told_of_once_and_used_again_when
         asked = stream.calls["receive"]
         for number in range(1, 4):
             await house.events(5, endpoint)
-            await house.until(lambda: len(attempted(house)) == 5 * number)  # noqa: B023 - it is over with this round
+            await house.until(lambda: len(attempted(house)) == 5 * number)  # noqa: B023 - The lambda is not used after this iteration.
         await until_asked(stream, "receive", asked + 5)
         assert modes(house) == [True, False]
         stream.promote()
@@ -518,7 +517,7 @@ async def test_a_broker_that_takes_no_writes_is_told_of_once_and_used_again_when
 
 
 class Deaf(MemoryBroker):
-    """Answers every trial, and never waits for a message."""
+    """A broker that passes every probe but rejects blocking reads."""
 
     async def receive(self, *, count: int, wait_seconds: float) -> Sequence[Message]:
         if wait_seconds:
@@ -543,7 +542,7 @@ async def test_a_broker_that_answers_and_does_not_serve_is_tried_more_and_more_s
 
 
 class Odd(MemoryBroker):
-    """Answers what nobody can read: its first trial, or its first read."""
+    """A broker that raises an unexpected exception on its first probe or its first read."""
 
     odd_trial = odd_read = False
 
@@ -572,13 +571,13 @@ async def test_a_bug_in_a_transport_ends_its_loop_which_is_told_and_begun_anew(
 async def test_words_for_another_installation_are_told_of_once_a_minute(
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    """Two installations on one stream: each takes what is for the other, which is late then."""
+    """When two installations share a stream, each consumes and delays the other's announcements."""
     endpoint, other = await house.endpoint(receiver.url("/ok")), consumer(house, stream, "other")
     async with house.dispatching(broker=consumer(house, stream)):
         await stream.until_consumed()
         await house.events(50, endpoint)
         await house.until(lambda: len(attempted(house)) == 50)
-        await other.announce([list(attempted(house))])  # ours, and delivered: nobody is a stranger
+        await other.announce([list(attempted(house))])  # These IDs are delivered but known.
         await quiet(other)
         assert not house.heard(BrokerStrangersFound)
         async with asyncio.timeout(DEADLINE):
@@ -594,7 +593,7 @@ async def test_words_for_another_installation_are_told_of_once_a_minute(
 async def test_what_is_taken_over_from_others_stays_within_the_bound_of_what_is_held(
     house: House, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Three hundred messages of a dead consumer name a lane that is full here; one process keeps some of them."""
+    """A dead consumer left 300 messages for an endpoint at its concurrency limit. Only some are kept."""
     tuning = tuned(reclaim_every_seconds=0.05, reclaim_idle_seconds=0.0, most_held=120)
     most: list[int] = []
     take = consuming.Held.take
@@ -621,7 +620,7 @@ async def test_what_is_taken_over_from_others_stays_within_the_bound_of_what_is_
 async def test_lanes_by_the_hundred_are_announced_in_rotation(
     house: House, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    """One look sees 64 open lanes, and one claim takes from as many."""
+    """A scan covers 64 unblocked endpoints, and so does a claim."""
     endpoints = [await house.endpoint(receiver.url(f"/ok/{number}")) for number in range(150)]
     async with (
         house.dispatching(broker=consumer(house, stream, "one")),

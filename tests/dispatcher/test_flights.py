@@ -1,4 +1,4 @@
-"""Permits are taken and returned, whatever becomes of their flight."""
+"""Concurrency slots are acquired and released correctly, however a delivery ends."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 
 from relay.dispatcher.pipeline.endpoint_cache import Address
 from relay.dispatcher.pipeline.in_flight import Flight, Flights
-from relay.transports import http
+from relay.transports.http import request as http
 from tests.support.deliveries import claimed, destination, new_id
 
 LIMIT, AHEAD = 3, 2
@@ -53,7 +53,7 @@ def test_grounding_returns_what_was_not_launched_and_its_permits() -> None:
 
 
 class Permits(RuleBasedStateMachine):
-    """Whatever is done in whatever order, the counts are those of the flights that are held."""
+    """A state machine that checks the counts against the held deliveries after any sequence of operations."""
 
     def __init__(self) -> None:
         super().__init__()

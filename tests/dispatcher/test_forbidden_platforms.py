@@ -1,8 +1,7 @@
-"""Every way to write an address that must not be reached, as the address of a chat platform.
+"""SSRF protection for chat platform URLs, for every spelling of a forbidden address.
 
-What counts is whether anybody connected: a trap listens on the loopback addresses at one port. Plain http and
-any port are taken, so nothing but the host stands between a platform's base address and the trap. Each endpoint's
-number says which spelling its platform has.
+A trap listens on one port of the loopback addresses and counts connections. The policy allows plain HTTP and any port,
+so only the host check protects the trap. Each endpoint's chat number selects a spelling.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from relay.domain.egress.policy import EgressPolicy, Refusal, check_url
 from relay.domain.endpoints.config import Destination
 from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
 from relay.services import ServiceDeps
-from relay.transports.chat import Platforms
+from relay.transports.base import Platforms
 from relay.transports.redaction import STARS
 from tests.api.world import ENDPOINTS, World
 from tests.support import network
@@ -54,18 +53,18 @@ OWN_HOSTS = [network.OWN_ADDRESS, f"[::ffff:{network.OWN_ADDRESS}]"]
 
 
 def leading_to(trap: Trap, host: str) -> Platforms:
-    """Both platforms, said to be there."""
+    """Return platform URLs that point at the trap through `host`."""
     base = trap.url(host).removesuffix("/hook")
     return Platforms(telegram=base, discord=f"{base}/api")
 
 
 def by_number(trap: Trap, hosts: list[str], destination: Destination) -> Platforms:
-    """The platforms of a destination: its chat's number is that of the spelling, from 1 on."""
+    """Return the platform URLs for a destination, whose chat number is a 1-based index into `hosts`."""
     return leading_to(trap, hosts[int(destination.url.rpartition("/")[2]) - 1])
 
 
 async def chats(house: House, count: int) -> list[UUID]:
-    """A chat at each platform for each number up to this one, paced like a server."""
+    """Create `count` numbered chats on each platform, with the rate limits of an HTTP endpoint."""
     return [
         await house.chat(f"{transport}://{number}", secret=token)
         for number in range(1, count + 1)
@@ -108,7 +107,7 @@ async def test_no_spelling_of_a_platforms_address_lets_a_chat_be_created_or_chan
 async def test_no_spelling_of_a_platforms_address_is_dialled_by_a_send_a_replay_or_a_test(
     world: World, house: House, trap: Trap, hosts: list[str]
 ) -> None:
-    """Each of them is refused on its own, and none is tried again by itself."""
+    """The first send, a re-drive and a test event are each rejected, and none is retried."""
     endpoints = await chats(house, len(hosts))
     async with house.dispatching(policy=STRICT, platforms=lambda destination: by_number(trap, hosts, destination)):
         receipt = await house.event(*endpoints)
@@ -130,13 +129,13 @@ async def test_no_spelling_of_a_platforms_address_is_dialled_by_a_send_a_replay_
 
 
 def test_the_policy_rejects_every_foreign_spelling() -> None:
-    """These hosts lead away from this machine, so they are never given to a sender."""
+    """These hosts are not on this machine, so the test never passes them to a sender."""
     allowed = [host for host in FOREIGN_SPELLINGS if not isinstance(check_url(STRICT, f"http://{host}/api"), Refusal)]
     assert allowed == []
 
 
 async def test_the_trap_is_where_a_platforms_address_leads(house: House, trap: Trap) -> None:
-    """Or nothing in this module would prove anything: without the policy a message of either kind comes here."""
+    """This is the control for the other tests: without the policy, messages for both platforms reach the trap."""
     endpoints = await chats(house, 1)
     async with house.dispatching(policy=OPEN, platforms=leading_to(trap, "127.0.0.1")):
         await house.event(*endpoints)

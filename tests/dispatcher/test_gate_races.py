@@ -1,4 +1,4 @@
-"""Everything that moves a lane at once: what is owed comes to its end, no permit stays out, and nothing deadlocks."""
+"""Under concurrent endpoint changes, every delivery finishes, no slot leaks and nothing deadlocks."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ PATHS = (
 
 
 def moves(house: House, endpoints: Sequence[UUID], draw: random.Random) -> list[Callable[[], Awaitable[object]]]:
-    """What people, time and other processes do to lanes."""
+    """Return actions that simulate operators, timeouts and other processes."""
 
     def one() -> UUID:
         return draw.choice(endpoints)
@@ -83,7 +83,7 @@ async def test_whatever_moves_lanes_at_once_everything_owed_comes_to_its_end(
         for _ in range(steps):
             await draw.choice(moves(house, endpoints, draw))()
             await more_happens(house, len(house.ear.heard))
-        # the last one never answers well
+        # The last endpoint never succeeds.
         assert await house.endpoints.remove(TENANT, endpoints[-1])
         await all_ended(house)
     assert await deadlocks(house) == 0
@@ -97,7 +97,7 @@ async def more_happens(house: House, than: int) -> None:
 
 
 async def all_ended(house: House) -> None:
-    """Open what people have closed, until nothing is pending or under way."""
+    """Keep resuming all endpoints until no delivery is pending or in flight."""
 
     async def ended() -> bool:
         await house.execute("update endpoints set status = 'active', rate_per_second = 1e5, burst = 100000")
@@ -112,7 +112,7 @@ async def all_ended(house: House) -> None:
 
     left: list[object] = []
     try:
-        await eventually(ended, DEADLINE, "everything owed has come to its end")
+        await eventually(ended, DEADLINE, "the backlog is drained")
     except NotInTime as late:
         raise NotInTime(f"{late}\n{left}") from None
 

@@ -1,4 +1,4 @@
-"""The gates of a lane under running dispatchers: who goes back, who is asked for, and what opens again."""
+"""Endpoint limits under a running dispatcher: releasing claims, avoiding busy loops, and counting failures."""
 
 from __future__ import annotations
 
@@ -30,12 +30,13 @@ from tests.support.variants import slow_after
 
 PERMITS, BUGS, EVENTS = 2, 5, 10
 LONG = replace(RETRY, base_seconds=60.0, max_seconds=60.0)
-"""A 429 without a wish holds its lane for the base delay."""
+"""A 429 without Retry-After holds its endpoint for the base delay."""
 
 BEATS, BEAT_SECONDS, POLL_SECONDS = 5, 0.1, 0.5
 FEW_CLAIMS = 20
-"""In a second: the poll asks twice, and a probe that is under way is looked after each 0.2 to 0.4 s. A loop that asks
-over and over does so hundreds of times."""
+"""Polling claims twice a second, and a probe in progress is checked every 0.2 to 0.4 s. A busy loop would claim
+hundreds of times a second.
+"""
 
 
 def closed(house: House) -> int:
@@ -47,7 +48,7 @@ def handed_back(house: House, reason: HandBackReason) -> int:
 
 
 async def breaker(house: House) -> tuple[str, int, int]:
-    """State, failures and trips of the only lane."""
+    """Return the circuit breaker state, failure count and trip count of the only endpoint."""
     async with house.database.connection() as connection:
         state = await connection.fetchrow("select breaker::text, failures, trips from endpoint_state")
     assert state is not None
@@ -95,7 +96,9 @@ async def test_what_was_claimed_before_a_410_goes_back_and_says_that_it_waits_fo
             await house.until(lambda: bool(house.heard(DeliveriesHandedBack)))
         assert gate.waiting == 0
     (told,) = house.heard(DeliveriesHandedBack)
-    assert (told.count, told.reason, len(set(told.delivery_ids))) == (3, HandBackReason.GATE, 3), "in one statement"
+    assert (told.count, told.reason, len(set(told.delivery_ids))) == (3, HandBackReason.GATE, 3), (
+        "expected one statement"
+    )
     views = sorted([await house.delivery(receipt) for receipt in receipts], key=lambda view: view.attempts)
     assert [view.attempts for view in views] == [0, 0, 0, 1]
     assert {waiting_for(view) for view in views[:3]} == {"paused"}
@@ -180,7 +183,7 @@ async def test_bugs_while_judging_cost_a_lane_none_of_its_permits(
         if len(broken) < BUGS:
             broken.append(flight)
             raise RuntimeError("a bug")
-        judge(self, flight, *rest)  # type: ignore[arg-type] # passed through as it came
+        judge(self, flight, *rest)  # type: ignore[arg-type] # The arguments are passed through unchanged.
 
     monkeypatch.setattr(Launcher, "_judge", buggy)
     endpoint = await house.endpoint(receiver.url("/ok"), max_in_flight=PERMITS)

@@ -1,4 +1,4 @@
-"""What a consumer has read and not acknowledged."""
+"""The messages that a consumer has read but not acknowledged."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Receivers that would slow, fill or trick a dispatcher: what becomes of their deliveries, and of everybody else's."""
+"""Receivers that try to slow down, flood or trick a dispatcher, and their effect on other deliveries."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ PUBLIC = "93.184.215.14"
 
 
 def asking(dns: ScriptedDns, **resolver: float) -> SendLimits:
-    """Limits of a sender that knows this name server alone."""
+    """Return send limits that use only the given DNS server."""
     return replace(
         PATIENT, resolver=replace(PATIENT.resolver, servers=(dns.address,), second_family_seconds=DEADLINE, **resolver)
     )
@@ -37,7 +37,7 @@ def attempts_of(house: House, consumer: str) -> int:
 
 
 async def lane(house: House, endpoint: UUID) -> tuple[str, int]:
-    """What the lane's breaker has learned: its state, and how many failures it counts."""
+    """Return the state and failure count of the endpoint's circuit breaker."""
     async with house.database.connection() as connection:
         row = await connection.fetchrow(
             "select breaker::text, failures from endpoint_state where endpoint_id = $1", endpoint
@@ -49,7 +49,7 @@ async def lane(house: House, endpoint: UUID) -> tuple[str, int]:
 async def test_no_address_of_a_forbidden_range_is_dialled_under_any_name(
     house: House, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The first, middle and last address of each range, alone and beside a public one.
+    """Check the first, middle and last address of each range, alone and together with a public address.
 
     These addresses belong to other hosts, so the sender gets a socket factory that opens nothing.
     """
@@ -75,7 +75,7 @@ async def test_no_address_of_a_forbidden_range_is_dialled_under_any_name(
 
 
 async def test_a_name_that_answers_differently_the_second_time_is_judged_the_second_time(house: House) -> None:
-    """A name that was fine when its first try was made, and leads inside when it is tried again."""
+    """The hostname resolves to an allowed address for the first attempt and a forbidden one for the retry."""
 
     def zone(_name: str, asked: int) -> Answer:
         return Records(["127.0.0.2"] if asked == 0 else ["127.0.0.1"], ttl=0)
@@ -97,7 +97,7 @@ async def test_a_name_that_answers_differently_the_second_time_is_judged_the_sec
 
 @pytest.mark.slow
 async def test_ten_dead_names_hold_up_no_living_one(house: House, receiver: Receiver) -> None:
-    """Everything for the living arrives while nothing has become of the dead yet."""
+    """All healthy deliveries arrive before any lookup of a dead hostname ends."""
 
     def zone(name: str, _asked: int) -> Answer:
         return Silent() if name.startswith("dead") else Records(["127.0.0.1"], ttl=1)
@@ -119,7 +119,7 @@ async def test_ten_dead_names_hold_up_no_living_one(house: House, receiver: Rece
 async def test_a_2xx_whose_body_trickles_is_delivered_and_frees_its_slot_in_time(
     house: House, receiver: Receiver
 ) -> None:
-    """One slot, two deliveries: the second has it once the first one's total time is over."""
+    """Two deliveries share one slot. The second gets it when the first reaches its total timeout."""
     endpoint = await house.endpoint(receiver.url("/trickle?ms=200"), timeout_seconds=1.0, max_in_flight=1, **UNLIMITED)
     async with house.dispatching():
         receipts = await house.events(2, endpoint)
@@ -156,7 +156,7 @@ FATES = {
 
 
 async def test_each_way_to_fail_has_its_own_outcome(house: House, receiver: Receiver) -> None:
-    """Every mode of the receiver that can be met by one request; `/ack-later` has tests of its own."""
+    """This covers every receiver mode that takes one request. `/ack-later` is tested separately."""
     names = {path: f"fate-{number}" for number, path in enumerate(FATES)}
     endpoints = {
         path: await house.endpoint(
@@ -176,7 +176,7 @@ async def test_each_way_to_fail_has_its_own_outcome(house: House, receiver: Rece
     assert fates == FATES
     assert {arrival.path.partition("?")[0] for arrival in receiver.received()} == {
         path.partition("?")[0] for path in FATES
-    }, "and no redirect was followed"
+    }, "no redirect may be followed"
 
 
 ODD_BODIES = [
@@ -191,7 +191,7 @@ ODD_CHARSETS = [b"utf-8,charset=utf-8", b"\x81UTF-8", b"utf-16", b"no-such", b"i
 
 
 async def test_no_body_and_no_charset_keeps_a_delivery_from_being_recorded(house: House) -> None:
-    """A 200 stays one, and what is stored of its body is text that the database takes."""
+    """A 200 remains a success, and its stored snippet is text that PostgreSQL accepts."""
     head = b"HTTP/1.1 200 OK\r\nContent-Type: text/html; charset=%s\r\nContent-Length: %d\r\n\r\n%s"
     answers = [head % (charset, len(body), body) for body in ODD_BODIES for charset in ODD_CHARSETS]
     with ScriptedServer(answering(*answers)) as server:
@@ -208,7 +208,7 @@ async def test_no_body_and_no_charset_keeps_a_delivery_from_being_recorded(house
 
 
 async def test_an_endpoint_whose_answers_repeat_its_credentials_leaves_none_of_them_behind(house: House) -> None:
-    """As error pages do that print the request."""
+    """Some error pages print the request."""
     token, bearer = "token-in-the-url", "bearer-in-the-header"
     echo = f"Bad request to /hook?token={token} with Authorization: Bearer {bearer}".encode()
     response = b"HTTP/1.1 500 No\r\nContent-Length: %d\r\n\r\n%s" % (len(echo), echo)

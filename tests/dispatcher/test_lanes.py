@@ -1,4 +1,4 @@
-"""How much of a lane one process lets under way."""
+"""The concurrency window that one process gives each endpoint."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ CRM, ERP = new_id(), new_id()
 
 
 def window(lanes: Lanes, endpoint: UUID, now: float = 0.0) -> int:
-    """How much more a claim may take of a lane; what is not named has the others' window."""
+    """Return the number of additional deliveries that a claim may take for the endpoint."""
     allowance = lanes.allowance(now)
     if endpoint not in allowance.lanes:
         return allowance.others
@@ -21,7 +21,7 @@ def window(lanes: Lanes, endpoint: UUID, now: float = 0.0) -> int:
 
 
 def fill(lanes: Lanes, endpoint: UUID, now: float = 0.0) -> list[Lane]:
-    """Take all that a lane may have."""
+    """Acquire all of the endpoint's free slots."""
     return [lanes.enter(endpoint, now) for _ in range(window(lanes, endpoint, now))]
 
 

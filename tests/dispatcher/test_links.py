@@ -1,5 +1,7 @@
-"""A link to the database that dies without a word, at any moment: each loop finds out within its bound and goes on by
-itself, and whatever was under way is neither lost nor done twice."""
+"""Database connections that die silently.
+
+Each loop notices within its timeout and recovers. No work in progress is lost or repeated.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +22,7 @@ from tests.support.world import hurried_ambient
 WITHIN_SECONDS = 1.0
 EVENTS = 5
 DEADLINE = 90.0
-"""Longer than a lease: on a busy machine a healthy claim may time out too, and then its lease has to run out."""
+"""This exceeds the lease duration: on a busy machine, a healthy claim can also time out, and its lease must expire."""
 
 PERIOD = 0.2
 QUICK = replace(TUNING, heartbeat_seconds=PERIOD, quiet_seconds=PERIOD, condense_seconds=PERIOD)
@@ -36,7 +38,7 @@ STATEMENTS = {
     Loop.CONDENSER: b"insert into dead_letter_days",
     Loop.REPORTER: b"journal_default_partition_rows",
 }
-"""A piece of the text of what each loop asks."""
+"""A fragment of each loop's SQL."""
 
 
 async def until_recovered(house, holds):
@@ -50,7 +52,7 @@ async def until_recovered(house, holds):
         )
         return holds()
 
-    await eventually(is_recovered, DEADLINE, "the loops go on")
+    await eventually(is_recovered, DEADLINE, "the loops recover")
 
 
 @pytest.fixture
@@ -60,7 +62,7 @@ async def link(database_dsn: str) -> AsyncIterator[Link]:
 
 
 def rounds(house: House, loop: Loop) -> int:
-    """How often a loop has succeeded."""
+    """Return the number of successful rounds of a loop."""
     return sum(each.loop is loop for each in house.heard(LoopSucceeded))
 
 
@@ -76,7 +78,7 @@ def closed(house: House) -> int:
 async def test_a_link_that_dies_in_the_middle_of_a_statement_holds_up_its_loop_alone_and_loses_nothing(
     link: Link, database: Database, receiver: Receiver, loop: Loop
 ) -> None:
-    """The server has carried the statement out, and its answer never comes."""
+    """The server executes the statement, but its response never arrives."""
     house = House(link.dsn, database)
     endpoint = await house.endpoint(receiver.url("/ok"))
     async with house.dispatching(QUICK, within=WITHIN_SECONDS, ambient=hurried_ambient(PERIOD)):
@@ -85,7 +87,7 @@ async def test_a_link_that_dies_in_the_middle_of_a_statement_holds_up_its_loop_a
         await house.events(EVENTS, endpoint)
         await house.until(lambda: link.strandings == 1 and is_held_up(house, loop), DEADLINE)
         before = rounds(house, loop)
-        if loop is Loop.CLAIMER:  # nobody knows of this lease: it has to run out
+        if loop is Loop.CLAIMER:  # No dispatcher knows of this lease, so it must expire.
             await house.execute("update deliveries set lease_until = now() - interval '1 second' where attempts = 1")
         await until_recovered(house, lambda: closed(house) == EVENTS and rounds(house, loop) > before)
     assert link.strandings == 1

@@ -1,4 +1,4 @@
-"""A loop that is well says so again and again, whether it has anything to do or not: silence is what alarms are for."""
+"""Healthy loops report success regularly, even when idle, because alerts fire on silence."""
 
 from __future__ import annotations
 

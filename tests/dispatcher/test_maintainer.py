@@ -1,4 +1,4 @@
-"""The maintainer as one of a dispatcher's loops."""
+"""The partition maintenance loop."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ pytestmark = pytest.mark.usefixtures("housekeeping")
 
 
 async def test_a_round_beside_a_long_read_is_told_as_held_up_and_the_next_one_makes_the_days(house: House) -> None:
-    """What was skipped is told, and is tried again at the maintainer's own pace."""
+    """The retry happens at the loop's normal interval."""
     await house.execute(DROP_DAYS_TO_COME)
     reader = await asyncpg.connect(house.dsn)
     try:

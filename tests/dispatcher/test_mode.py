@@ -1,4 +1,4 @@
-"""The way to a broker and back, by a clock of the test's own."""
+"""Switching between the broker and polling, using a fake clock."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def mode(clock: Clock, ear: Ear) -> Mode:
 
 
 def rests(mode: Mode, clock: Clock, *, losses: int, serving: float) -> list[float]:
-    """How long it rests after each of some losses, between which it served for so long."""
+    """Return the cooldown after each of `losses` outages that are separated by `serving` seconds of service."""
     found = []
     for _ in range(losses):
         clock.now += serving
@@ -59,10 +59,10 @@ def test_one_that_has_served_steadily_rests_for_the_shortest(mode: Mode, clock: 
 
 @pytest.mark.parametrize("loop", [Loop.CLAIMER, Loop.PUBLISHER])
 def test_while_it_rests_nobody_is_ready_whatever_it_answers(mode: Mode, clock: Clock, loop: Loop) -> None:
-    mode.lost(loop, "refuses this")
+    mode.lost(loop, "command rejected")
     for told in (Loop.CLAIMER, Loop.PUBLISHER):
         mode.served(told)
-    assert (mode.is_active, mode.trouble) == (False, "refuses this")
+    assert (mode.is_active, mode.trouble) == (False, "command rejected")
     clock.now += REST_SECONDS
     mode.served(loop)
     assert (mode.is_active, mode.trouble) == (True, "")

@@ -1,4 +1,4 @@
-"""When the claimer asks for narrow claims, and that nothing is lost by it."""
+"""The claimer switches to narrow scans when claims are slow, without losing deliveries."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def tuned(**changes):
 
 @pytest.fixture
 def asked(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
-    """Whether each claim was narrow."""
+    """Record whether each claim was narrow."""
     narrow: list[bool] = []
     claim_due = Queue.claim_due
 
@@ -61,7 +61,7 @@ async def test_claims_that_are_quick_are_wide(house: House, receiver: Receiver, 
 async def test_one_claim_that_was_held_up_makes_claims_narrow_for_moments_and_two_for_long(
     house: House, monkeypatch: pytest.MonkeyPatch, slow: int, expected: list[bool]
 ) -> None:
-    """So many wide claims take an hour by the claimer's clock, and each narrow one a minute."""
+    """On the claimer's clock, the first `slow` wide claims take an hour each, and narrow claims take a minute."""
     passed, narrow = 0.0, list[bool]()
     claim_due = Queue.claim_due
 

@@ -1,6 +1,6 @@
-"""When a delivery is tried again, and when no more: the endpoint's own rule, the preset, and the window, end to end.
+"""End-to-end tests of retry policies: custom settings, presets and the retry window.
 
-Hours pass by moving a delivery's instants into the past; what the dispatcher plans from them is then looked at.
+The tests simulate hours by moving a delivery's timestamps into the past, then check the dispatcher's schedule.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ async def tried(house: House, times: int) -> None:
 
 
 async def wait_of(house: House, receipt: UUID) -> float:
-    """For how many seconds after its last attempt the delivery waits."""
+    """Return the seconds between the delivery's last attempt and its next one."""
     delivery = await house.delivery(receipt)
     last = (await house.receipts.attempts(delivery))[-1]
     return (delivery.due_at - last.at).total_seconds()
@@ -112,7 +112,7 @@ async def test_time_behind_a_closed_lane_does_not_kill_and_one_last_attempt_is_m
 
 
 async def otherwise_busy(house: House) -> None:
-    """Deliver an event elsewhere: the claimer has then been round."""
+    """Deliver an event to another endpoint, which proves that the claimer has run again."""
     with ScriptedServer(answering(OK)) as server:
         made = sum(len(each.attempts) for each in house.heard(AttemptsRecorded))
         await house.event(await house.endpoint(server.url()))
@@ -120,15 +120,16 @@ async def otherwise_busy(house: House) -> None:
 
 
 def fourth_is_good(peer: Peer) -> None:
-    """Answer the fourth request of all well, whichever connection it comes on."""
+    """Return 200 for the fourth request across all connections, and 500 for the others."""
     while peer.read_request() is not None:
         peer.send(OK if len(peer.server.requests) == 4 else NO)
 
 
 @pytest.mark.slow
 async def test_what_waits_for_hours_is_sent_once_when_it_is_due_whoever_is_there(house: House) -> None:
-    """Delayed work waits in the database, in nobody's memory; here for three dispatchers, with steps of
-    2 h, 6 h and 12 h, and a day's pause at the end."""
+    """Delayed retries wait in the database, not in a process. Three dispatchers handle delays of hours, followed by a
+    one-day pause.
+    """
     with ScriptedServer(fourth_is_good) as server:
         own = {"base_seconds": 7200.0, "max_seconds": 43_200.0, "window_seconds": 864_000.0}
         endpoint = await house.endpoint(server.url(), retry=own)

@@ -1,4 +1,4 @@
-"""The pruner as one of a dispatcher's loops."""
+"""The pruner loop."""
 
 from __future__ import annotations
 

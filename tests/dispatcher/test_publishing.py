@@ -1,6 +1,6 @@
-"""What one dispatcher announces for a fleet: what is due and open, boundedly, once, and again what was lost.
+"""The publisher announces due deliveries of unblocked endpoints once, within a bound, and repeats lost ones.
 
-Nobody reads what is announced here, but for the tests that say so.
+Nothing reads the stream unless a test does so explicitly.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ NOWHERE = "http://127.0.0.1:9/never"
 
 
 async def tell_nobody(_: UUID) -> None:
-    """Of closed lanes nobody is told here."""
+    """Discard the report of a blocked endpoint."""
 
 
 @pytest.fixture
@@ -54,7 +54,7 @@ async def publishing(
     world: Ambient | None = None,
     alarm: Alarm | None = None,
 ) -> AsyncIterator[None]:
-    """A publisher that runs inside the block, with nobody who reads."""
+    """Run a publisher without a consumer for the duration of the block."""
     world = world or hurried_ambient(0.03)
     alarm = alarm or Alarm(world.monotonic)
     announces = await Database.connect(house.dsn, name="announces", size=1)
@@ -80,7 +80,7 @@ async def publishing(
 
 
 def unread(stream: MemoryStream) -> Counter[UUID]:
-    """How often each delivery stands in the stream."""
+    """Return the number of times that each delivery appears in the stream."""
     return Counter(delivery for message in stream.announced for delivery in message)
 
 
@@ -89,7 +89,7 @@ def rounds(house: House, loop: Loop = Loop.PUBLISHER) -> int:
 
 
 async def more_rounds(house: House, number: int, loop: Loop = Loop.PUBLISHER) -> None:
-    """Return after so many more rounds."""
+    """Wait for `number` more rounds of the loop."""
     before = rounds(house, loop)
     await house.until(lambda: rounds(house, loop) >= before + number)
 
@@ -104,7 +104,7 @@ async def test_what_is_due_is_announced_once(house: House, stream: MemoryStream)
 
 
 async def test_what_is_delayed_is_not_in_the_broker(house: House, stream: MemoryStream) -> None:
-    """A retry in two hours, however long the broker's patience is."""
+    """A retry that is due in two hours stays in the database until then."""
     await house.events(5, await house.endpoint(NOWHERE))
     await house.execute("update deliveries set due_at = now() + interval '2 hours'")
     async with publishing(house, stream):
@@ -141,7 +141,7 @@ async def test_what_is_announced_and_not_claimed_is_bounded(house: House, stream
     async with publishing(house, stream, most=100):
         await more_rounds(house, 8)
     announced = sum(unread(stream).values())
-    assert 25 <= announced <= 100, "each of the three has a share, and the shares are within the bound"
+    assert 25 <= announced <= 100, "the three endpoints' shares must stay within the bound"
 
 
 async def test_the_sweep_stands_down_while_something_is_unread(house: House, stream: MemoryStream) -> None:
@@ -153,7 +153,7 @@ async def test_the_sweep_stands_down_while_something_is_unread(house: House, str
 
 
 async def test_without_that_rule_the_sweep_feeds_itself(house: House, stream: MemoryStream) -> None:
-    """The loop that the rule prevents: nobody has read any of it, and yet it is announced again and again."""
+    """This shows the feedback loop that `skip_unread` prevents: unread deliveries are announced repeatedly."""
     await house.events(60, await house.endpoint(NOWHERE))
     async with publishing(house, stream, stands_down=False):
         await house.until(lambda: sum(unread(stream).values()) >= 240)
@@ -173,7 +173,7 @@ async def test_what_was_read_and_not_claimed_is_announced_again_after_the_sweeps
 async def test_what_was_read_and_dropped_is_announced_again_while_something_younger_is_unread(
     house: House, stream: MemoryStream
 ) -> None:
-    """A fleet that is saturated always has something unread."""
+    """A saturated fleet always has unread messages."""
     reader = MemoryBroker(stream, consumer="reads", emit=house.ear)
     async with publishing(house, stream):
         await house.events(1, await house.endpoint(NOWHERE))
@@ -236,7 +236,7 @@ async def test_a_publisher_whose_broker_is_away_leaves_the_lock_to_another_one(
 
 @pytest.fixture
 def reads(house: House) -> Mode:
-    """The mode of a process that reads its broker, whatever its publisher does."""
+    """Return the mode of a process whose consumer is already using the broker."""
     mode = Mode(alarm=Alarm(time.monotonic), clock=time.monotonic, emit=house.ear, shortest_rest=0.05)
     mode.served(Loop.CLAIMER)
     return mode
@@ -249,7 +249,7 @@ def modes(house: House) -> list[bool]:
 async def test_a_broker_that_takes_no_announcement_is_told_of_once(
     house: House, stream: MemoryStream, reads: Mode
 ) -> None:
-    """It answers what it holds all the while, and there is something to announce all the while."""
+    """The broker keeps serving reads, and deliveries are due throughout."""
     await house.events(10, await house.endpoint(NOWHERE))
     stream.demote()
     async with publishing(house, stream, mode=reads):
@@ -258,14 +258,14 @@ async def test_a_broker_that_takes_no_announcement_is_told_of_once(
         stream.promote()
         await house.until(lambda: modes(house) == [True, False, True])
         reader = MemoryBroker(stream, consumer="reads", emit=house.ear)
-        assert len(await reader.receive(count=10, wait_seconds=0)) == 1, "the trial"
+        assert len(await reader.receive(count=10, wait_seconds=0)) == 1, "expected the probe message"
         await house.until(lambda: len(unread(stream)) == 10)
 
 
 async def test_a_broker_that_comes_back_with_something_unread_serves_at_once(
     house: House, stream: MemoryStream, reads: Mode
 ) -> None:
-    """Where nobody else reads, nobody would read it before that."""
+    """Waiting for the stream to be read would never end if this process is the only consumer."""
     await house.events(10, await house.endpoint(NOWHERE))
     async with publishing(house, stream, mode=reads):
         await house.until(lambda: len(unread(stream)) == 10)
@@ -277,7 +277,7 @@ async def test_a_broker_that_comes_back_with_something_unread_serves_at_once(
 
 
 class Rests(Alarm):
-    """Notes for how long somebody would rest, who does not."""
+    """A wakeup that records each requested timeout and returns almost immediately."""
 
     def __init__(self) -> None:
         super().__init__(time.monotonic)
@@ -314,7 +314,7 @@ async def test_an_idle_publisher_asks_the_broker_nothing(house: House, stream: M
 
 
 class Counting(MemoryBroker):
-    """Counts what is announced through it."""
+    """A broker that counts announcements per delivery."""
 
     told: Counter[UUID]
 
@@ -331,10 +331,10 @@ async def test_of_two_dispatchers_one_announces_and_the_other_one_after_it(
         broker.told = Counter()
     endpoint = await house.endpoint(receiver.url("/ok"))
     first, second = brokers
-    tuning = replace(TUNING, sweep_seconds=3_600.0)  # nobody looks by himself, however long the broker is silent
+    tuning = replace(TUNING, sweep_seconds=3_600.0)  # Disable the fallback poll.
 
     async def deliver_five():
-        """Send one at a time: a dispatcher would pass on a surplus, and that is announced too."""
+        """Send one event at a time, because rebalancing a surplus would add announcements."""
         for _ in range(5):
             before = len(house.heard(AttemptsRecorded))
             await house.event(endpoint)

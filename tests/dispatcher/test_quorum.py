@@ -1,4 +1,4 @@
-"""What may be sent while the quorum is there, is missing, and comes back: three real servers and a real receiver."""
+"""Sending while the quorum is available, lost and regained, using three real servers and a real receiver."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from relay.store.endpoints.config import Destinations
 from relay.store.journal.append import Journal, Voided
 from relay.store.queue.deliveries import FIRST_LANE
 from relay.store.replication.quorum import VOID_AFTER_SECONDS
-from relay.transports import http
+from relay.transports.http import request as http
 from tests.support.cluster import Cluster
 from tests.support.deliveries import new_id
 from tests.support.dispatching import RETRY, TUNING, House
@@ -74,10 +74,10 @@ async def void(house: House, receipt: UUID, log_from: int, *, timeline: int | No
 
 
 async def confirmed(house: House, receipt: UUID, log_from: int) -> None:
-    """Return once a void of what standbys have finds that out.
+    """Wait until an attempt to void the event reports that it is replicated.
 
-    It looks whether they have all that the server has written by then, which is a little more now and then whoever is
-    there (vacuum, the list of running transactions each fifteen seconds): it is `UNKNOWN` until they have that, too.
+    The check compares the standbys with the primary's current WAL position, which background activity also advances
+    (vacuum, and the running-transactions record every 15 seconds). The result is `UNKNOWN` until they catch up.
     """
 
     async def is_found() -> bool:
@@ -85,7 +85,7 @@ async def confirmed(house: House, receipt: UUID, log_from: int) -> None:
         assert fate is not Voided.VOID
         return fate is Voided.CONFIRMED
 
-    await eventually(is_found, 30.0, "the void finds that the standbys have everything")
+    await eventually(is_found, 30.0, "the standbys have caught up")
 
 
 async def write_without_end(house: House) -> None:
@@ -164,7 +164,7 @@ async def test_what_was_accepted_for_a_closed_lane_was_seen_confirmed_before_it_
     async with house.dispatching(QUORUM):
         await house.events(10, endpoint)
         seen = rounds()
-        # the first round that begins from now on looks ahead, and has done so when the one after it is told
+        # The next round to start refreshes the quorum, and has finished when the round after it is reported.
         await house.until(lambda: rounds() >= seen + 3)
         cluster.freeze()
         await house.execute("update endpoint_state set held_until = null where endpoint_id = $1", endpoint)
@@ -181,7 +181,7 @@ async def test_what_is_declared_void_while_its_proof_is_waited_for_is_never_sent
         log_from = await log_end(house)
         receipt = await house.event(endpoint)
         await house.until(lambda: house.heard(DeliveriesClaimed) != [])
-        await eventually(partial(old_enough, house), 30.0, "the event is as old as what is declared void")
+        await eventually(partial(old_enough, house), 30.0, "the event is old enough to be voided")
         assert await void(house, receipt, log_from) is Voided.VOID
         cluster.thaw()
         await house.event(endpoint)
@@ -213,7 +213,7 @@ async def test_what_a_quorum_has_is_never_void_whatever_is_written_beside_it(
     writing = asyncio.create_task(write_without_end(house))
     fates = {await void(house, receipt, log_from) for _ in range(20)}
     writing.cancel()
-    with pytest.raises(asyncio.CancelledError):  # it wrote to the end, and died of nothing else
+    with pytest.raises(asyncio.CancelledError):  # The writer must not have failed earlier.
         await writing
     assert fates <= {Voided.CONFIRMED, Voided.UNKNOWN}
     await confirmed(house, receipt, log_from)

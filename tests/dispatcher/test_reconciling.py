@@ -1,4 +1,4 @@
-"""Explicit acks: a 2xx is no proof, and what is never acked is asked for again."""
+"""Explicit acks: a 2xx does not complete a delivery, and unacknowledged deliveries are sent again."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a person has sent again: a real request each time, under numbers of its own."""
+"""Each manual re-drive sends a real request with its own attempt number."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ ONE = {"max_attempts": 1}
 
 
 async def press(house: House, delivery: UUID, key: str | None = None) -> Performed:
-    """Have a delivery sent again, under a name of the request or without one."""
+    """Re-drive a delivery, optionally with an idempotency key."""
 
     async def work(redrive: Redrive) -> KeptAnswer:
         await redrive.delivery(delivery)
@@ -35,7 +35,7 @@ async def press(house: House, delivery: UUID, key: str | None = None) -> Perform
 
 
 def made(house: House) -> int:
-    """How many attempts were told of so far."""
+    """Return the number of attempts reported so far."""
     return sum(len(each.attempts) for each in house.heard(AttemptsRecorded))
 
 
@@ -44,7 +44,7 @@ async def tried(house: House, times: int) -> None:
 
 
 async def until_status(house: House, receipt: UUID, status: DeliveryStatus) -> None:
-    """Return once the delivery stands so, looked at after each attempt."""
+    """Wait until the delivery has the status, checking after each attempt."""
     while True:
         so_far = made(house)
         if (await house.delivery(receipt)).status is status:
@@ -53,8 +53,9 @@ async def until_status(house: House, receipt: UUID, status: DeliveryStatus) -> N
 
 
 async def test_each_deliberate_request_makes_one_attempt_and_a_repeated_one_none(house: House) -> None:
-    """A press on the dead one, a press that works, one after it worked, two under names of their own, and
-    both of these once more."""
+    """Re-drive a dead delivery twice and a delivered one once. Then re-drive with two idempotency keys, and repeat
+    both.
+    """
     with ScriptedServer(answering(NO, NO, OK)) as server:
         endpoint = await house.endpoint(server.url(), retry=ONE)
         async with house.dispatching():
@@ -76,7 +77,7 @@ async def test_each_deliberate_request_makes_one_attempt_and_a_repeated_one_none
 
 
 async def test_manual_attempts_and_scheduled_ones_are_numbered_as_one(house: House) -> None:
-    """Three by the schedule, one by hand, the rest by the schedule, which counts anew from there."""
+    """Three scheduled attempts precede a re-drive, which restarts the retry schedule."""
     rule = {"max_attempts": 4, "base_seconds": 100.0, "max_seconds": 100.0}
     with ScriptedServer(answering(NO)) as server:
         endpoint = await house.endpoint(server.url(), retry=rule)

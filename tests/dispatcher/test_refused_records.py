@@ -1,4 +1,4 @@
-"""Records of attempts that cannot be written, although the endpoint has answered well."""
+"""Attempts that succeed at the endpoint but cannot be recorded."""
 
 from __future__ import annotations
 
@@ -25,8 +25,9 @@ async def expire_leases(house):
 async def test_a_record_that_is_always_refused_is_no_reason_to_deliver_for_ever(
     house: House, receiver: Receiver
 ) -> None:
-    """After a unique violation, each round waits for its lease, counts as an attempt, and is told as a crash. The
-    generation's attempts bound the requests; the others' records are written meanwhile."""
+    """After a unique violation, each round waits for the lease to expire, counts as an attempt and is reported as a
+    crash. The attempt limit bounds the requests, and other deliveries are still recorded.
+    """
     endpoint = await house.endpoint(receiver.url("/ok/refused"), retry={"max_attempts": 2})
     healthy = await house.endpoint(receiver.url("/ok/healthy"))
     receipt = await house.event(endpoint)
@@ -35,7 +36,7 @@ async def test_a_record_that_is_always_refused_is_no_reason_to_deliver_for_ever(
     async with house.dispatching(ambient=hurried_ambient(0.1)):
         await house.events(5, healthy)
         await house.until(lambda: sum(each.count for each in house.heard(ReceiptsClosed)) == 5)
-        for rounds in range(1, 5):  # Two rounds more than there are attempts.
+        for rounds in range(1, 5):  # Run two more rounds than the attempt limit.
             await house.until(lambda rounds=rounds: recorder_crashes(house) >= rounds)
             await expire_leases(house)
         await house.until(lambda: recorder_crashes(house) >= 5)
@@ -55,8 +56,7 @@ async def test_a_record_that_is_always_refused_is_no_reason_to_deliver_for_ever(
 async def test_what_cannot_be_written_now_is_written_later_and_sent_once(
     house: House, receiver: Receiver, code: str
 ) -> None:
-    """A transaction that turned out to be read-only, a disk that is full. The loop is told as held up, and
-    tries again later each time."""
+    """With a full disk or a read-only transaction, the loop is reported as blocked and retries with backoff."""
     endpoint = await house.endpoint(receiver.url("/ok"))
     await refuse_records(house.database, code=code)
     async with house.dispatching():

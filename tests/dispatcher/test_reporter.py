@@ -1,4 +1,4 @@
-"""How often loops look that step over what an old snapshot keeps, whatever that costs."""
+"""The pacing of loops whose queries slow down while an old snapshot prevents vacuuming."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from tests.support.world import Ear, real_ambient
 async def test_a_measurement_takes_a_twentieth_of_the_time_and_there_is_one_every_half_minute(
     database: Database, took: float, rests: float
 ) -> None:
-    """As long as nothing can be cleaned away one may take a second or more, of the two cores that there are."""
+    """While vacuum is blocked, one sample can take more than a second of CPU time."""
     rested: list[float] = []
     enough = asyncio.Event()
     clock = itertools.count(0.0, took)
@@ -47,7 +47,7 @@ async def test_a_measurement_takes_a_twentieth_of_the_time_and_there_is_one_ever
         await enough.wait()
     running.cancel()
     await asyncio.wait([running])
-    assert rested == pytest.approx([5.0, rests])  # one look alone may have been held up
+    assert rested == pytest.approx([5.0, rests])  # One slow sample may be an outlier.
     assert len(ear.of(QueueMeasured)) == 2
 
 
@@ -61,8 +61,9 @@ def test_a_holder_that_rests_is_not_taken_for_one_that_is_gone() -> None:
 async def test_the_reaper_rests_by_the_same_rule(
     database: Database, looks: tuple[float, float], rests: list[float]
 ) -> None:
-    """Each look steps over every lease since the oldest snapshot. But one in which the process stood still must not
-    leave for half a minute the leases that ran out meanwhile."""
+    """Each scan passes every lease since the oldest snapshot. A single scan that is slow because the process stalled
+    must not delay the reaping of expired leases by half a minute.
+    """
     rested: list[float] = []
     enough = asyncio.Event()
     clock = itertools.accumulate((0.0, looks[0], 0.0, looks[1]))

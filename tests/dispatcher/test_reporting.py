@@ -1,4 +1,4 @@
-"""The reporter: one process measures for all, and whoever lost the lock shows nothing from that moment on."""
+"""One process reports the queue metrics, and it stops as soon as it loses the lock."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ END_THE_HOLDER = """
 
 
 async def test_a_reporter_whose_session_has_ended_stops_showing_rows_at_once(house: House) -> None:
-    """Not when it measures next: by then another one may have measured the same rows."""
+    """Waiting for the next sample would let two processes report the same rows."""
     never_wakes = replace(real_ambient(), sleep=lambda _seconds: asyncio.Event().wait())
     async with house.dispatching(ambient=never_wakes):
         await house.until(lambda: bool(house.heard(QueueMeasured)))

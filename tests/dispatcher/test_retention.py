@@ -1,4 +1,4 @@
-"""Retention as the work of dispatchers that have other things to do, and that others keep from it."""
+"""Retention in dispatchers that are also delivering, or are blocked by other sessions."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ from tests.support.world import hurried_ambient
 pytestmark = pytest.mark.usefixtures("housekeeping")
 
 OFTEN = hurried_ambient(0.3)
-"""Loops that run every minute run several times a second."""
+"""A runtime in which once-a-minute loops run several times a second."""
 
 
-async def value(house: House, sql: str) -> Any:  # a column of any type
+async def value(house: House, sql: str) -> Any:  # The column can have any type.
     async with house.database.connection() as connection:
         return await connection.fetchval(sql)
 
@@ -36,7 +36,7 @@ async def until_true(house, sql):
 
 
 async def delivered(house: House, receiver: Receiver, number: int, *, days: int) -> None:
-    """Events that their endpoint got so many days ago, by a dispatcher that is gone."""
+    """Deliver `number` events with a temporary dispatcher, then backdate them by `days`."""
     before = len(house.heard(ReceiptsClosed))
     receipts = await house.events(number, await house.endpoint(receiver.url("/ok")))
     async with house.dispatching(ambient=OFTEN):
@@ -115,8 +115,7 @@ def rounds_of_the_pruner(house: House) -> list[LoopSucceeded]:
 async def test_beside_a_long_read_ingest_goes_on_and_what_was_skipped_is_counted_and_done_after_it(
     house: House, receiver: Receiver
 ) -> None:
-    """A long `SELECT` on events and attempts, partitions to make and to drop, events that come in, and
-    two dispatchers that work and maintain together."""
+    """A long `SELECT` blocks creating and dropping partitions while events arrive and two dispatchers run."""
     await delivered(house, receiver, 3, days=40)
     await make_day(house.database, "delivery_attempts", datetime.now(UTC).date() - timedelta(days=40))
     await house.execute(DROP_DAYS_TO_COME)
@@ -145,8 +144,9 @@ async def test_beside_a_long_read_ingest_goes_on_and_what_was_skipped_is_counted
 async def test_an_installation_that_was_idle_for_longer_than_days_are_made_ahead_takes_and_delivers_at_once(
     house: House, receiver: Receiver
 ) -> None:
-    """No day has a partition, not even this one; an event of the last instant before midnight is tried
-    after it; two dispatchers make the days at their start, whatever is written."""
+    """After a long idle period, even today has no partition. An event from just before midnight is attempted after it,
+    and two dispatchers create the partitions at startup during writes.
+    """
     await house.execute(
         """
         do $$ declare child regclass; begin
@@ -174,7 +174,7 @@ def measured(house: House) -> list[QueueMeasured]:
 
 
 async def to_last_instant_before(house: House, receipt: Any, midnight: datetime) -> None:
-    """Let an event have come in the last millisecond of the day before."""
+    """Backdate an event to the last millisecond before `midnight`."""
     digits = f"{int(midnight.timestamp() * 1000) - 1:012x}"
     place = f"{digits[:8]}-{digits[8:]}"
     day = (midnight - timedelta(days=1)).date()

@@ -1,4 +1,4 @@
-"""A crashed loop is told of and started again; a cancelled one ends."""
+"""The supervisor reports and restarts crashed loops, and stops canceled ones."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from tests.support.world import Ear, real_ambient
 
 
 class Broken(Exception):
-    """What the loops of these tests crash with."""
+    """The exception that crashes the test loops."""
 
 
 async def crash_waits(*, runs: int, lasting: float) -> list[float]:
-    """The waits between so many crashes of a loop that runs for `lasting` seconds each time."""
+    """Return the restart delays of a loop that crashes `runs` times, each after `run_seconds`."""
     ear, now, done = Ear(), [0.0], asyncio.Event()
     count = 0
 
@@ -87,7 +87,6 @@ async def test_a_fault_of_the_world_holds_a_loop_up_and_a_bug_crashes_it(
 
 
 async def test_one_crashing_loop_leaves_the_others_running() -> None:
-    """A loop that dies is told of and started again; no process goes on half alive."""
     ear, steady = Ear(), asyncio.Event()
 
     async def broken() -> None:

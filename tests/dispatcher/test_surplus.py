@@ -1,4 +1,4 @@
-"""What of a full lane a consumer keeps, and what it passes on, how often."""
+"""How many of a saturated endpoint's deliveries a consumer keeps, and how often it passes on the rest."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ KEPT = KEPT_WINDOWS * FIRST_WINDOW
 
 
 def shared(lanes: Lanes) -> Surplus:
-    """As in a fleet."""
+    """Return a rebalancer that is enabled, as it is with several dispatchers."""
     surplus = Surplus(lanes)
     surplus.is_wanted = True
     return surplus
@@ -54,7 +54,7 @@ def test_each_lane_has_its_own_pause() -> None:
 
 
 def test_a_lane_that_always_has_too_much_is_passed_on_seldom() -> None:
-    """As where the windows of the whole fleet are full, and what is passed on comes back at once."""
+    """This happens when every dispatcher's window is full, so the surplus comes straight back."""
     surplus, passes = shared(Lanes(100)), 0
     too_much = left(KEPT + 1)
     for hundredths in range(6_000):
