@@ -1,4 +1,4 @@
-"""A certificate authority for the sender's tests, which also issues what must not be accepted."""
+"""A certificate authority for the sender's tests. It can also issue invalid certificates."""
 
 import datetime as dt
 import ssl
@@ -16,13 +16,13 @@ _DAY = dt.timedelta(days=1)
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """A key and a certificate of it."""
+    """A private key and its certificate."""
 
     key: ec.EllipticCurvePrivateKey
     certificate: x509.Certificate
 
     def context(self, *chain: "Identity", protocols: tuple[str, ...] = ("http/1.1",)) -> ssl.SSLContext:
-        """A server's context that shows the certificate, and these after it."""
+        """Return a server context that presents this certificate, followed by `chain`."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.set_alpn_protocols(list(protocols))
         with tempfile.NamedTemporaryFile(suffix=".pem") as file:
@@ -39,7 +39,7 @@ class Identity:
 
 
 class Authority:
-    """An authority; `bundle` writes the file that a client trusts it by."""
+    """A certificate authority. `bundle` writes the CA file for clients."""
 
     def __init__(self, issuer: "Authority | None" = None) -> None:
         self.identity = self._sign("Authority of the tests", issuer, authority=True)
@@ -53,7 +53,7 @@ class Authority:
         return self._sign(names[0], self, names=names, expired=expired)
 
     def sign_itself(self, name: str) -> Identity:
-        """A certificate of that name that nobody vouches for but its own key."""
+        """Return a self-signed certificate for the hostname."""
         return self._sign(name, None, names=(name,))
 
     def _sign(

@@ -1,4 +1,4 @@
-"""What the sender's tests have in common: the loop of production, and a sender whose facts can be awaited."""
+"""Shared setup for the sender's tests: the production event loop and a sender with awaitable results."""
 
 import asyncio
 import contextlib
@@ -22,10 +22,10 @@ DEADLINE_SECONDS = 60.0
 DESCRIPTORS = Path("/proc/self/fd")
 
 OPEN = EgressPolicy(allow_private=True, require_https=False, allowed_ports=None)
-"""Loopback, any port and plain http: what a development machine permits."""
+"""A development policy that allows loopback, any port and plain HTTP."""
 
 ONE_ADDRESS = EgressPolicy(require_https=False, allowed_ports=None, allow_cidrs=(ip_network("127.0.0.1/32"),))
-"""Allows 127.0.0.1 only, so that 127.0.0.2 can stand for a forbidden address."""
+"""A policy that allows only 127.0.0.1, so that 127.0.0.2 can stand in for a forbidden address."""
 
 PATIENT = SendLimits(
     connect_seconds=30.0,
@@ -33,13 +33,13 @@ PATIENT = SendLimits(
     stall_seconds=math.inf,
     resolver=ResolverLimits(answer_seconds=30.0, second_family_seconds=30.0, failure_seconds=60.0),
 )
-"""Limits that a busy machine does not reach. A test shortens only the limit that it is about."""
+"""Timeouts that a busy machine does not reach. Each test shortens only the one that it checks."""
 
 SWEEP_SECONDS = 0.02
 
 
 def pytest_asyncio_loop_factories() -> Mapping[str, Callable[[], asyncio.AbstractEventLoop]]:
-    """The sender is a reader of the loop, so it is tested on the loop that it runs on."""
+    """Use uvloop, as production does, because the sender registers readers with the event loop."""
     return {"uvloop": uvloop.new_event_loop}
 
 
@@ -48,7 +48,7 @@ def open_descriptors() -> int:
 
 
 def resident_bytes() -> int:
-    """Memory of this process, libcurl's and all."""
+    """Return this process's resident memory, including libcurl's allocations."""
     return int(Path("/proc/self/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
 
 
@@ -60,7 +60,7 @@ def request(
 
 @dataclass(slots=True)
 class Sending:
-    """A running sender. `batches` are the sizes of what was delivered at once, `faults` what it complained of."""
+    """A running sender. `batches` holds the size of each result batch, and `errors` the reported exceptions."""
 
     sender: HttpSender[int]
     results: dict[int, "asyncio.Future[SendFacts]"] = field(default_factory=dict)
@@ -95,7 +95,7 @@ class Sending:
             return await asyncio.gather(*self.begin(*requests))
 
     async def in_turn(self, *requests: OutboundRequest, at_once: int) -> AsyncIterator[SendFacts]:
-        """Send many, so many of them at once."""
+        """Send the requests in batches of `batch_size` and yield their results."""
         for start in range(0, len(requests), at_once):
             for facts in await self.send_all(*requests[start : start + at_once]):
                 yield facts
@@ -116,7 +116,7 @@ class Sending:
 async def sending(
     *, policy: EgressPolicy = OPEN, limits: SendLimits = PATIENT, dns: str | None = None, close_within: float = 1.0
 ) -> AsyncIterator[Sending]:
-    """A sender for the length of the block; it must not have complained by its end."""
+    """Run a sender for the duration of the block, then assert that it reported no errors."""
     if dns is not None:
         limits = replace(limits, resolver=replace(limits.resolver, servers=(dns,)))
     here: Sending
@@ -125,7 +125,7 @@ async def sending(
             policy=policy,
             limits=scripted,
             clock=lambda: time.monotonic() + here.skipped,
-            deliver=lambda batch: here.deliver(batch),  # noqa: PLW0108 - `here` comes later
+            deliver=lambda batch: here.deliver(batch),  # noqa: PLW0108 - The harness is assigned later.
             on_fault=lambda sentence, fault: here.faults.append((sentence, fault)),
         )
         here = Sending(sender)
@@ -139,5 +139,5 @@ async def sending(
 
 @pytest.fixture
 def quick() -> SendLimits:
-    """Limits under which a silent endpoint times out quickly."""
+    """Return limits under which a silent endpoint times out quickly."""
     return replace(PATIENT, silence_seconds=0.2, sweep_seconds=SWEEP_SECONDS)

@@ -1,7 +1,8 @@
-"""A server of many odd ways to end a connection, as a process of its own: its descriptors are not the sender's.
+"""A server that ends connections in unusual ways, selected by the request path.
 
-Run as `python odd_server.py CERTIFICATE KEY`; it prints its ports as JSON (`plain`, `tls`, `mute`: accepts and never
-says a word) and ends when its standard input does. The path chooses the way.
+It runs as its own process, so that its descriptors do not count as the sender's. Run it as `python odd_server.py
+CERTIFICATE KEY`. It prints its ports as JSON (`plain`, `tls`, and `mute`, which never responds) and exits when stdin
+closes.
 """
 
 import asyncio
@@ -16,7 +17,7 @@ OK = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
 SO_LINGER, SOL_SOCKET = 13, 1
 
 _open: set[StreamWriter] = set()
-"""Connections that nobody closes on this side: kept, so that the collector does not."""
+"""References that keep the garbage collector from closing open connections."""
 
 
 async def serve(reader: StreamReader, writer: StreamWriter) -> None:
@@ -31,7 +32,7 @@ async def serve(reader: StreamReader, writer: StreamWriter) -> None:
                 return
             writer.write(UNREAD if way == b"/unread" else OK)
     except (OSError, asyncio.IncompleteReadError):
-        writer.transport.abort()  # the client left
+        writer.transport.abort()  # The client disconnected.
     finally:
         _open.discard(writer)
 
@@ -42,7 +43,7 @@ async def say_nothing(reader: StreamReader, writer: StreamWriter) -> None:
         while await reader.read(65536):
             pass
     except OSError:
-        pass  # the client left
+        pass  # The client disconnected.
     finally:
         _open.discard(writer)
         writer.transport.abort()
@@ -56,7 +57,7 @@ async def main(certificate: str, key: str) -> None:
         "tls": await asyncio.start_server(serve, "127.0.0.1", 0, backlog=1024, ssl=context),
         "mute": await asyncio.start_server(say_nothing, "127.0.0.1", 0, backlog=1024),
     }
-    print(json.dumps({name: each.sockets[0].getsockname()[1] for name, each in servers.items()}), flush=True)  # noqa: T201 - how a process tells
+    print(json.dumps({name: each.sockets[0].getsockname()[1] for name, each in servers.items()}), flush=True)  # noqa: T201 - The parent reads the ports from stdout.
     await asyncio.to_thread(sys.stdin.read)
 
 

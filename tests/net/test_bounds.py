@@ -1,4 +1,4 @@
-"""Bounds and endings: descriptors, places on the wire, and what a closed sender leaves behind."""
+"""The sender's limits on descriptors and connections, and its shutdown."""
 
 import asyncio
 import json
@@ -39,7 +39,7 @@ def on_loopback(_name, _asked):
 
 @contextmanager
 def only_descriptors(free: int) -> Iterator[None]:
-    """Leave this process so many descriptors to open; with none, the numbers that are given back are no use either."""
+    """Let this process open only `free` more descriptors. With 0, closed descriptors cannot be reused either."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     last = max(int(each.name) for each in DESCRIPTORS.iterdir())
     resource.setrlimit(resource.RLIMIT_NOFILE, (last + 1 + free if free else STANDARD_STREAMS, hard))
@@ -71,8 +71,8 @@ async def test_failed_sends_leave_their_places_free() -> None:
         }
         async with sending(policy=ONE_ADDRESS, limits=limits) as here:
             crowd = await here.send_all(*[request(url, seconds=0.2) for url in [*failures] * 30])
-            assert ErrorClass.LOCAL in {each.error_class for each in crowd}, "some found no free slot"
-            # On a busy machine, any request of the crowd may time out first, so each failure is also tried alone.
+            assert ErrorClass.LOCAL in {each.error_class for each in crowd}, "some requests must find no free slot"
+            # On a busy machine, any request of the burst may time out first, so each failure is also checked alone.
             for url, expected in failures.items():
                 assert (await here.post(url, seconds=0.5 if url == dead else 30.0)).error_class is expected
             assert (await here.post(server.url())).status_code == 200
@@ -140,7 +140,7 @@ async def test_kept_connections_to_many_hosts_stay_within_the_bound() -> None:
                 urls = [server.url(host=f"h{block}-{n}.test") for n in range(1, 31)]
                 facts = await here.send_all(*[request(url) for url in urls])
                 assert {each.status_code for each in facts} == {200}
-            # both ends of each connection are in this process, and the server's threads may lag behind
+            # Both ends of each connection are in this process, and the server's threads may lag behind.
             await server.saw(lambda: open_descriptors() <= before + 2 * 16 + 8)
 
 
@@ -175,7 +175,7 @@ FEW_DESCRIPTORS = 256
 
 @contextmanager
 def odd_server(folder: Path) -> Iterator[tuple[dict[str, int], Path]]:
-    """The ports of a server of odd endings, and the authority by which it speaks TLS."""
+    """Run the misbehaving server and yield its ports and CA file."""
     issued = issue(folder, "*.example.test")
     command = [sys.executable, str(Path(__file__).with_name("odd_server.py")), str(issued.certificate), str(issued.key)]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
@@ -185,7 +185,7 @@ def odd_server(folder: Path) -> Iterator[tuple[dict[str, int], Path]]:
 
 @pytest.mark.slow
 async def test_thousands_of_odd_hosts_take_no_more_descriptors_than_there_are_places(tmp_path: Path) -> None:
-    """5,000 hosts that never end TLS, are left with an unread body, hang in the handshake, reset, or are well."""
+    """The 5,000 hosts skip TLS shutdown, leave a body unread, hang in the handshake, reset, or respond normally."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     with odd_server(tmp_path) as (ports, authority), ScriptedDns(on_loopback) as dns:
         reset, unread, well = ("http", "plain", "reset"), ("http", "plain", "unread"), ("http", "plain", "ok")
@@ -208,7 +208,7 @@ async def test_thousands_of_odd_hosts_take_no_more_descriptors_than_there_are_pl
             finally:
                 resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
     assert ends.total() == HOSTS
-    # on a machine that is short of time some end by that, which is told apart from what the hosts did
+    # On an overloaded machine, some requests end with these errors regardless of the host.
     short = {ErrorClass.LOCAL, ErrorClass.CUT_SHORT, ErrorClass.DNS_TIMEOUT, ErrorClass.CONNECT_TIMEOUT}
     short |= {ErrorClass.TOTAL_TIMEOUT}
     right = {("reset", ErrorClass.RESET), ("unread", 200), ("never", ErrorClass.CONNECT_TIMEOUT), ("ok", 200)}
@@ -224,7 +224,7 @@ async def test_running_out_of_descriptors_is_local_and_passes(free: int) -> None
             assert (await here.post(server.url())).status_code == 200
             with only_descriptors(free):
                 facts = await here.send_all(*[request(server.url()) for _ in range(5)])
-            # one of them went over the kept connection
+            # One request used the keep-alive connection.
             assert sorted(str(each.error_class) for each in facts) == ["None", "local", "local", "local", "local"]
             assert (await here.post(server.url())).status_code == 200
             facts = await here.send_all(*[request(server.url()) for _ in range(5)])
@@ -254,7 +254,7 @@ async def test_closing_reports_what_did_not_end() -> None:
         async with sending(limits=limits, dns=dns.address, close_within=0.1) as here:
             futures = here.begin(*[request(server.url()) for _ in range(4)])
             await server.saw(lambda: len(server.requests) == 2)
-        # had it waited for their end, that would have been a timeout
+        # If `close` had waited, these would be timeouts.
         on_wire, queued = [ErrorClass.CUT_SHORT] * 2, [ErrorClass.LOCAL] * 2
         assert [each.result().error_class for each in futures] == on_wire + queued
         await server.saw(lambda: open_descriptors() <= before + 6)
@@ -310,7 +310,7 @@ async def test_facts_never_come_from_inside_submit() -> None:
 
 
 async def test_a_socket_that_fell_out_of_the_epoll_set_is_put_back() -> None:
-    """It must not happen. If it did, the request would hang, and its endpoint be blamed."""
+    """This should never happen, but the request would hang and the endpoint would be blamed."""
     go = threading.Event()
 
     def script(peer: Peer) -> None:
@@ -331,7 +331,7 @@ async def test_a_socket_that_fell_out_of_the_epoll_set_is_put_back() -> None:
 
 
 async def test_connections_that_come_and_go_lose_no_answer() -> None:
-    """Descriptors are used again and again here: one taken for another would be an answer that nobody hears."""
+    """Descriptor numbers are reused constantly here. Confusing two of them would lose a response."""
 
     def script(peer: Peer) -> None:
         for number in range(peer.number % 4 + 1):

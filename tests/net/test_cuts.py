@@ -1,4 +1,4 @@
-"""What this side ends is LOCAL only if no byte of the request can have left; else it is an attempt, cut short."""
+"""A request that Relay aborts is LOCAL only if no byte can have been sent. Otherwise it is CUT_SHORT."""
 
 import socket
 from dataclasses import replace
@@ -17,7 +17,7 @@ from tests.support.scripted_server import Peer, ScriptedServer, never_accepting
 NAME = "a.example.test"
 AT_ONCE = 0.05
 LARGE = b"x" * 8_000_000
-"""More than the buffers of both ends hold."""
+"""A body that exceeds the socket buffers of both ends."""
 
 
 def here(_name: str, _asked: int) -> Records:
@@ -125,7 +125,7 @@ async def test_a_request_that_waits_for_a_place_carried_nothing_when_the_sender_
 
 
 async def test_a_used_handle_does_not_tell_of_its_last_request() -> None:
-    """libcurl's counts of a transfer stay until the next one begins on the same handle."""
+    """libcurl keeps a handle's counters until its next transfer starts."""
 
     def script(peer: Peer) -> None:
         while peer.read_request() is not None:
@@ -161,7 +161,7 @@ async def test_trouble_after_a_kept_connection_died_hands_back_no_request_that_w
         peer.answer()
         peer.read_request()
         peer.socket.shutdown(socket.SHUT_RDWR)
-        peer.pause(60)  # its descriptor stays taken
+        peer.pause(60)  # Keep the descriptor in use.
 
     with ScriptedServer(script) as server:
         async with sending() as sender:

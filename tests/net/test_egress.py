@@ -1,4 +1,4 @@
-"""What is never dialled, whatever a url, a name or the environment says."""
+"""SSRF protection: no URL, DNS response or environment variable makes the sender dial a forbidden address."""
 
 import socket
 from dataclasses import replace
@@ -32,7 +32,7 @@ async def test_loopback_is_refused_by_default(url: str) -> None:
 
 
 async def test_a_name_that_leads_to_relays_own_port_is_refused_where_loopback_is_opened_for_others() -> None:
-    """The port is judged when the address is dialled: a name is looked up once for all its ports."""
+    """The port is checked at connect time, because one lookup serves all ports of a hostname."""
     with (
         ScriptedServer(answering(OK)) as ours,
         ScriptedServer(answering(OK)) as other,
@@ -62,7 +62,6 @@ async def test_a_url_that_the_policy_cannot_read_is_refused_without_repeating_it
 async def test_the_environment_brings_no_proxy_and_no_credentials(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    """For the same with a real process, see `test_environment_of_sending`."""
     (tmp_path / ".netrc").write_text("default login someone password hush\n")
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.setenv("NETRC", str(tmp_path / ".netrc"))
@@ -78,7 +77,7 @@ async def test_the_environment_brings_no_proxy_and_no_credentials(
 
 
 async def test_an_address_that_was_not_pinned_is_not_dialled() -> None:
-    """Even if libcurl came to dial another address than it was told to."""
+    """This guards against libcurl dialing an address other than the pinned one."""
     with ScriptedServer(answering(OK)) as server:
         async with sending() as here:
             url = server.url()
@@ -103,7 +102,7 @@ async def test_an_address_that_the_policy_refuses_is_not_dialled_although_it_was
 
 
 def _plant(sender: HttpSender[int], url: str, route: Route, *, dialled: str, judged: str) -> None:
-    """Give the sender a route that its own judgement would never have made."""
+    """Insert a route that the sender's own checks would never produce."""
     assert route.pin is not None
     told = pin(route.target, [dialled])
     route.pin = type(told)(told.url, told.connect_to, told.resolve, frozenset({judged}))
@@ -112,7 +111,7 @@ def _plant(sender: HttpSender[int], url: str, route: Route, *, dialled: str, jud
 
 @pytest.mark.parametrize("address", ["::1", "2600::1", "2600:0:0:1::", "2600:1:2:3:4:5:6:7", "2600:0:1:2:3:4:5:6"])
 def test_the_pinned_spelling_of_an_address_is_the_one_that_libcurl_reports(address: str) -> None:
-    """pycurl reports what inet_ntop writes; were ipaddress to differ, a pin would refuse its own address."""
+    """pycurl reports addresses in `inet_ntop` format. If `ipaddress` differed, a pin would reject its own address."""
     target = check_url(OPEN, f"http://[{address}]/")
     assert isinstance(target, Target)
     pinned = Route(target, Origin()).pin
@@ -121,6 +120,6 @@ def test_the_pinned_spelling_of_an_address_is_the_one_that_libcurl_reports(addre
 
 
 def test_libcurl_is_the_one_that_was_tried() -> None:
-    """What libcurl does with pins, heads and errors was tried on 8.23; older ones than 8.10 lack an instant we read."""
+    """The sender was verified with libcurl 8.23. Versions before 8.10 lack a timing value that it reads."""
     version = tuple(int(part) for part in pycurl.version_info()[1].split(".")[:2])
     assert version >= (8, 10)

@@ -1,4 +1,4 @@
-"""Every request comes back exactly once, whatever breaks on this side."""
+"""Every request gets exactly one result, even when the sender hits a bug."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def answering(peer: Peer) -> None:
 
 
 def once(monkeypatch: pytest.MonkeyPatch, owner: type, name: str) -> None:
-    """Make a method fail the first time it is called."""
+    """Make a method raise on its first call."""
     method = getattr(owner, name)
     failed: list[bool] = []
 
@@ -129,9 +129,9 @@ async def test_a_bug_while_closing_spares_the_others_and_leaves_nothing_open(mon
     assert [(await each).error_class for each in futures] == [ErrorClass.CUT_SHORT] * 3
 
     async def is_let_go() -> bool:
-        return open_descriptors() <= before + 2  # the connections would be three
+        return open_descriptors() <= before + 2  # Leaked connections would add three.
 
-    await eventually(is_let_go, 30.0, "closed descriptors; pycares closes its own on a thread")
+    await eventually(is_let_go, 30.0, "the descriptors are closed (pycares closes its own on a thread)")
 
 
 @pytest.mark.parametrize(("ca_file", "fault"), [(Path("/there/is/none"), NoAuthorities), (None, TypeError)])
@@ -145,7 +145,7 @@ async def test_a_sender_that_could_not_start_holds_nothing(
     sender: HttpSender[int] = HttpSender(policy=OPEN, limits=limits, clock=time.monotonic, deliver=lambda _: None)
     with pytest.raises(fault):
         await sender.start()
-    # what the resolver of an earlier test held may go meanwhile
+    # An earlier test's resolver may release resources in the meantime.
     assert open_descriptors() <= descriptors
     assert threading.active_count() <= threads
     await sender.close(0.0)

@@ -1,4 +1,4 @@
-"""Peers that always have more to say, in what frames an answer: none holds up another request, and each is ended."""
+"""Servers that send endless response framing are cut off and do not block other requests."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ from tests.support.scripted_server import OK, Peer, ScriptedServer, answering
 
 CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
 FLOODS = [
-    pytest.param(CHUNKED + b"1;", b"e" * 65536, id="an extension without end"),
-    pytest.param(CHUNKED, b"1;" + b"e" * 65536 + b"\r\nx\r\n", id="an extension for every byte"),
+    pytest.param(CHUNKED + b"1;", b"e" * 65536, id="endless chunk extension"),
+    pytest.param(CHUNKED, b"1;" + b"e" * 65536 + b"\r\nx\r\n", id="chunk extension per byte"),
 ]
 TURN_SECONDS = 100.0
-"""No bound but the test's own: who gets no turn waits for ever, and a slow machine is not to look like that."""
+"""A timeout long enough that a slow machine is not mistaken for starvation."""
 ENDLESS = replace(PATIENT, framing_bytes=1 << 60, connect_seconds=TURN_SECONDS, silence_seconds=TURN_SECONDS)
 TOTAL_SECONDS = 20.0
 
 
 MOST_POURED = 32 * 1024 * 1024
-"""Bytes, many of them in the kernel's buffers: what a second would let through is ten times that."""
+"""Much of this fits in kernel buffers. One unchecked second would let ten times as much through."""
 
 
 def pour(peer: Peer, water: bytes) -> Iterator[int]:
-    """Send without end, and tell how much; it ends with the connection, as every send of a script may."""
+    """Send until the connection closes, yielding the size of each write."""
     while True:
         peer.send(water)
         yield len(water)
@@ -36,7 +36,7 @@ def pour(peer: Peer, water: bytes) -> Iterator[int]:
 
 @pytest.mark.parametrize(("head", "water"), FLOODS)
 async def test_sockets_that_always_have_more_take_turns_with_the_others(head: bytes, water: bytes) -> None:
-    """However little one wake-up of the loop has time for: here for a single socket."""
+    """Each event loop wakeup has time for only one socket here."""
 
     def flood(peer: Peer) -> None:
         peer.read_request()
@@ -58,7 +58,7 @@ async def test_sockets_that_always_have_more_take_turns_with_the_others(head: by
 async def test_an_answer_whose_framing_has_no_end_is_ended_long_before_its_time(
     head: bytes, water: bytes, kept: bool
 ) -> None:
-    """Its status came, and stands."""
+    """The status code that was already received is kept."""
 
     sent = 0
 
@@ -84,7 +84,7 @@ async def test_an_answer_whose_framing_has_no_end_is_ended_long_before_its_time(
 
 
 async def test_what_earlier_answers_brought_does_not_count() -> None:
-    """Only a slow answer is looked at, and one that is within its bounds is waited for."""
+    """Only slow responses are checked, and one within the limit may finish."""
     limits = replace(PATIENT, framing_bytes=65_536, sweep_seconds=SWEEP_SECONDS)
     asked = 0
 

@@ -1,4 +1,4 @@
-"""Names: looked up once at a time, judged as a whole, pinned, and never a reason for others to wait."""
+"""DNS lookups are shared, checked as a whole and pinned, and they never block other requests."""
 
 import asyncio
 import errno
@@ -28,7 +28,7 @@ def answered_within(seconds: float) -> SendLimits:
 
 
 async def test_dead_names_do_not_hold_up_a_living_one() -> None:
-    """40 names whose server never answers, each asked for several times, and one that is well."""
+    """Forty hostnames never resolve and are each requested several times. One hostname resolves."""
 
     def zone(name: str, _asked: int) -> Answer:
         return Silent() if name.startswith("dead") else Records(["127.0.0.1"], ttl=60)
@@ -45,7 +45,7 @@ async def test_dead_names_do_not_hold_up_a_living_one() -> None:
 
 
 async def test_names_that_could_not_be_looked_up_for_want_of_room_are_not_refused() -> None:
-    """Waiting for a lookup is neither the endpoint's fault nor the policy's."""
+    """Waiting for a lookup slot is neither an endpoint failure nor a policy rejection."""
     limits = replace(PATIENT, resolver=replace(PATIENT.resolver, lookups=10, answer_seconds=0.2))
     with ScriptedDns(always(Silent())) as dns:
         async with sending(limits=limits, dns=dns.address) as here:
@@ -178,7 +178,7 @@ async def test_the_next_address_is_tried_when_the_first_refuses_the_connection()
 
 @pytest.fixture
 def without_ipv6(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A machine that has no socket for IPv6."""
+    """Simulate a machine without IPv6 support."""
 
     opened = transfer._Opened
 
@@ -284,7 +284,7 @@ async def test_a_name_that_libcurl_does_not_remember_is_not_looked_up_by_it() ->
             ((_, fault),) = here.faults
             here.faults.clear()
     assert facts.error_class is ErrorClass.LOCAL
-    assert str(fault).startswith("Error 42 resolving"), "it was stopped before it asked the system"
+    assert str(fault).startswith("Error 42 resolving"), "libcurl must stop before it calls the system resolver"
 
 
 async def test_the_name_behind_the_pin_never_shows() -> None:
@@ -305,7 +305,7 @@ async def test_localhost_and_the_hosts_file_need_no_server() -> None:
 
 
 def breaking(monkeypatch: pytest.MonkeyPatch, owner: type, name: str, *, at: int) -> None:
-    """Make a method fail the `at`th time that it is called, counted from 0."""
+    """Make a method raise on call number `at`, counted from 0."""
     method = getattr(owner, name)
     calls = itertools.count()
 

@@ -1,4 +1,4 @@
-"""One url, one host: what Relay reads in a url, every other reader sees too, and libcurl asks for and dials."""
+"""Relay, libcurl and other URL parsers agree on the host of every accepted URL."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.support.scripted_server import OK, ScriptedServer, answering
 from tests.support.tools import node
 
 Place = tuple[str, str, int | None]
-"""Scheme, host without brackets, and the port if it is no default."""
+"""The scheme, the host without brackets, and the port unless it is the default."""
 
 WHATWG = """
 const seen = (url) => [url.protocol, url.hostname, url.port];
@@ -61,13 +61,13 @@ def test_browsers_see_the_same_host_and_port_in_every_url_that_is_taken_as_it_wa
     for url, seen in zip(written, json.loads(done.stdout), strict=True):
         assert seen is not None, url
         protocol, host, port = seen
-        # a mapped address is the IPv4 address that it dials; a browser keeps its form
+        # Relay reduces an IPv4-mapped address to IPv4, while a browser keeps the IPv6 form.
         dialled = read_address(host.strip("[]")) or host
         assert (protocol.rstrip(":"), str(dialled), int(port) if port else None) == place(taken(url)), url
 
 
 async def test_libcurl_asks_for_the_host_that_was_judged_and_dials_its_address() -> None:
-    """Every name leads to this machine by a name server of the test's, and every url to one port."""
+    """A scripted DNS server resolves every hostname to loopback, and every URL uses the test server's port."""
     asked: list[str] = []
 
     def zone(name: str, _asked: int) -> Records:

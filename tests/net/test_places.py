@@ -1,4 +1,4 @@
-"""Places on the wire: bounded, given to whoever waits longest, at a price that does not grow with the line."""
+"""Connection slots are bounded and handed out in FIFO order, in constant time."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ ORIGINS = range(3)
 
 
 class Lines(RuleBasedStateMachine):
-    """Whatever is done in whatever order, the next one is the first in a plain list whose origin has room."""
+    """A state machine that compares the limiter with a list: the first waiter whose origin has capacity goes next."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -51,7 +51,7 @@ class Lines(RuleBasedStateMachine):
         while (item := self.places.next()) is not None:
             assert item == next(each for each in self.line if self.room(each[0]))
             self.line.remove(item)
-            if takes:  # else it came to nothing before it began
+            if takes:  # Otherwise the request failed before it started.
                 self.places.take(self.origins[item[0]])
                 self.on_wire.append(item[0])
         assert not any(self.room(number) for number, _ in self.line)
@@ -86,7 +86,7 @@ def calls_of_handing_a_place_on(waiting: int) -> int:
         nonlocal calls
         calls += event in ("call", "c_call")
 
-    gc.disable()  # what other tests left to be collected would be counted as well
+    gc.disable()  # Collecting other tests' garbage would add to the count.
     sys.setprofile(count)
     try:
         places.give_back(other)

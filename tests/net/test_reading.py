@@ -1,4 +1,4 @@
-"""The pure parts: reading heads, writing header lines, and what libcurl's errors mean."""
+"""The sender's pure functions: parsing headers, formatting headers and classifying libcurl errors."""
 
 import errno
 import string
@@ -94,17 +94,17 @@ def test_whatever_is_given_no_line_breaks_out(name: str, value: str) -> None:
 @pytest.mark.parametrize("code", HTTP_CODES_IN_PYCURL)
 def test_every_error_of_libcurl_that_concerns_http_is_in_the_table(code: int) -> None:
     irrelevant = {
-        pycurl.E_ALREADY_COMPLETE,  # old names, gone from libcurl
+        pycurl.E_ALREADY_COMPLETE,  # Obsolete codes that libcurl no longer returns.
         pycurl.E_BAD_CALLING_ORDER,
         pycurl.E_BAD_PASSWORD_ENTERED,
         pycurl.E_CONV_FAILED,
         pycurl.E_CONV_REQD,
         pycurl.E_FUNCTION_NOT_FOUND,
-        pycurl.E_HTTP_POST_ERROR,  # multipart forms
+        pycurl.E_HTTP_POST_ERROR,  # Multipart forms are not used.
         pycurl.E_LIBRARY_NOT_FOUND,
         pycurl.E_LOGIN_DENIED,
         pycurl.E_MALFORMAT_USER,
-        pycurl.E_RANGE_ERROR,  # partial requests, shares and uploads by file, of which none is used
+        pycurl.E_RANGE_ERROR,  # Range requests, share handles and file uploads are not used.
         pycurl.E_BAD_DOWNLOAD_RESUME,
         pycurl.E_SHARE_IN_USE,
         pycurl.E_UPLOAD_FAILED,

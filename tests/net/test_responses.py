@@ -1,4 +1,4 @@
-"""What comes back: statuses, heads and bodies of every kind, and what becomes of the connection afterwards."""
+"""Handling of status lines, headers and bodies, and whether the connection is reused afterward."""
 
 import asyncio
 import contextlib
@@ -19,7 +19,7 @@ from tests.support.scripted_server import DEADLINE_SECONDS, OK, Peer, ScriptedSe
 
 SMALLEST_BUFFER = 4096
 RECEIVE_BUFFER = int(Path("/proc/sys/net/ipv4/tcp_rmem").read_text().split()[1])
-"""What a new connection's receiving side holds before its reader has shown how fast it reads."""
+"""The initial size of a connection's receive buffer, before the kernel tunes it."""
 
 NOTHING = b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
 
@@ -112,7 +112,7 @@ async def test_a_kept_connection_that_is_reset_on_its_next_request_costs_no_atte
 
 
 async def test_any_number_of_dead_kept_connections_costs_no_attempt() -> None:
-    """libcurl by itself gives up after five of them."""
+    """libcurl itself gives up after five stale connections."""
     many = 30
     go = threading.Event()
 
@@ -222,7 +222,7 @@ async def test_stray_bytes_that_come_later_close_the_connection() -> None:
 
 
 async def test_stray_bytes_after_an_answer_that_was_there_at_once_close_the_connection() -> None:
-    """libcurl then never waited for the connection to become readable."""
+    """In this case, libcurl never waited for the socket to become readable."""
     answered, taken, strayed = threading.Event(), threading.Event(), threading.Event()
 
     def script(peer: Peer) -> None:
@@ -241,7 +241,7 @@ async def test_stray_bytes_after_an_answer_that_was_there_at_once_close_the_conn
     with ScriptedServer(script) as server:
         async with sending() as here:
             (first,) = here.begin(request(server.url()))
-            assert answered.wait(30), "before the loop has its turn"
+            assert answered.wait(30), "the response must arrive before the event loop runs"
             assert (await first).status_code == 200
             taken.set()
             assert strayed.wait(30)
@@ -252,7 +252,6 @@ async def test_stray_bytes_after_an_answer_that_was_there_at_once_close_the_conn
 @pytest.mark.parametrize("status", [301, 302, 303, 307, 308])
 @pytest.mark.parametrize("where", ["http://127.0.0.1:{other}/", "//127.0.0.1:{other}/", "/other"])
 async def test_a_redirect_is_never_followed(status: int, where: str) -> None:
-    """The answer is final, not retried: what a redirect leads to will not change by itself (design, Judge)."""
     with ScriptedServer(answering(OK)) as other:
         location = where.format(other=other.port).encode()
         redirect = b"HTTP/1.1 %d Go\r\nLocation: %s\r\nContent-Length: 0\r\n\r\n" % (status, location)
@@ -266,7 +265,7 @@ async def test_a_redirect_is_never_followed(status: int, where: str) -> None:
 
 @pytest.mark.parametrize("domain", ["example.test", ".example.test", ".test", "b.example.test"])
 async def test_a_cookie_is_never_sent_back(domain: str) -> None:
-    """With host names, since no client keeps cookies of an address."""
+    """The test uses hostnames, because clients do not store cookies for IP addresses."""
     a, b = "a.example.test", "b.example.test"
     cookies = b"Set-Cookie: sid=evil; Domain=%s; Path=/\r\nSet-Cookie: here=too; Path=/\r\n" % domain.encode()
     with (
@@ -282,7 +281,7 @@ async def test_a_cookie_is_never_sent_back(domain: str) -> None:
 
 @pytest.mark.slow
 async def test_ten_thousand_cookies_leave_the_memory_as_it_was() -> None:
-    """40 MB of cookies, none of which is the same."""
+    """The server sets 40 MB of distinct cookies."""
     numbers = itertools.count()
 
     def script(peer: Peer) -> None:
@@ -434,7 +433,7 @@ def _pieces(size: int) -> Iterator[bytes]:
 
 
 async def test_a_body_without_end_is_read_to_the_cap_and_its_connection_dropped() -> None:
-    """What the server could send tells what was taken: the cap, and what fits into the receiving kernel's buffer."""
+    """The server can send no more than the cap plus the kernel's buffers."""
     sent = 0
 
     def script(peer: Peer) -> None:
@@ -452,12 +451,12 @@ async def test_a_body_without_end_is_read_to_the_cap_and_its_connection_dropped(
             await server.saw(lambda: server.ended == 1)
     assert (facts.status_code, facts.error_class) == (200, None)
     assert facts.snippet == b"x" * 4096
-    assert facts.detail, "the attempt notes that the body was cut"
+    assert facts.detail, "the result must note that the body was truncated"
     assert limits.response_cap_bytes < sent <= limits.response_cap_bytes + RECEIVE_BUFFER + 3 * SMALLEST_BUFFER
 
 
 async def test_bodies_without_end_and_bombs_cost_no_memory() -> None:
-    """Each of these answers would be 64 MiB if it were read to its end, or unpacked."""
+    """Each response would take 64 MiB if it were fully read or decompressed."""
     block = zlib.compressobj(9, zlib.DEFLATED, 31)
     packed = block.compress(bytes(64 * 1024 * 1024)) + block.flush()
 
@@ -484,7 +483,7 @@ async def test_bodies_without_end_and_bombs_cost_no_memory() -> None:
             before = resident_bytes()
             for _ in range(2):
                 await fifty()
-            # one of the hundred unpacked, or two read to their ends, would be more
+            # One decompressed or fully read response would exceed this.
             assert resident_bytes() - before < 48 * 1024 * 1024
 
 
@@ -516,7 +515,6 @@ async def test_a_body_of_exactly_the_cap_keeps_the_connection() -> None:
 @pytest.mark.parametrize("charset", [b"utf-8,charset=utf-8", b"\x81UTF-8", b"utf-16"])
 @pytest.mark.parametrize("body", [b"\xff\xfe\x00", b"ok\x00", b"\x1f\x8b\x08not really gzip"])
 async def test_a_snippet_is_the_bytes_that_came(body: bytes, charset: bytes) -> None:
-    """For how they become text, see `test_attempt`."""
     head = b"HTTP/1.1 200 OK\r\nContent-Type: text/html; charset=" + charset + b"\r\nContent-Encoding: gzip\r\n"
     response = head + b"Content-Length: %d\r\n\r\n%s"
     with ScriptedServer(answering(response % (len(body), body))) as server:
@@ -527,7 +525,7 @@ async def test_a_snippet_is_the_bytes_that_came(body: bytes, charset: bytes) -> 
 
 
 EARLY = 1024 * 1024
-"""A body of which a server that reads little has not got the end when it answers."""
+"""A body large enough that the upload is unfinished when the server responds."""
 
 
 @pytest.mark.parametrize("status", [200, 413])
@@ -549,7 +547,7 @@ async def test_an_answer_before_the_whole_request_was_read_is_honoured(status: i
 
 @pytest.mark.parametrize("status", [200, 413])
 async def test_an_early_answer_is_read_before_the_reset_behind_it(status: int) -> None:
-    """The server closes over unread bytes, which resets the connection. Both are there when the loop looks."""
+    """Closing with unread bytes resets the connection. The response and the reset both arrive before the loop polls."""
     loop = asyncio.get_running_loop()
     held, over = threading.Event(), threading.Event()
 
@@ -573,8 +571,9 @@ async def test_an_early_answer_is_read_before_the_reset_behind_it(status: int) -
 
 @pytest.mark.parametrize("status", [200, 413])
 async def test_an_early_answer_that_a_reset_overtakes_is_no_answer(status: int) -> None:
-    """As a reset comes while the request is written, the write fails and libcurl reads no more (in three of a
-    thousand tries here). RFC 9112, 9.6, has servers read on until the client closes, since no client can be sure."""
+    """If the reset arrives during the upload, the write fails and libcurl stops reading (about 3 in 1,000 runs). For
+    this reason, RFC 9112, section 9.6, tells servers to keep reading until the client closes.
+    """
 
     def script(peer: Peer) -> None:
         peer.read_head()

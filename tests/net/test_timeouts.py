@@ -1,4 +1,4 @@
-"""Time: each of the bounds ends an attempt for its own reason, and for that reason only."""
+"""Each timeout ends an attempt with its own error class, and only under its own conditions."""
 
 import queue
 import socket
@@ -13,7 +13,7 @@ from tests.support.scripted_server import OK, Peer, ScriptedServer, answering, n
 
 SILENCE, HOUR = 600.0, 3600.0
 SKIPPING = replace(PATIENT, silence_seconds=SILENCE, sweep_seconds=SWEEP_SECONDS)
-"""For tests that move the sender's clock instead of waiting."""
+"""Limits for tests that advance the sender's clock instead of waiting."""
 
 SHORT_SILENCE = replace(SKIPPING, silence_seconds=0.25)
 SHORT_CONNECT = replace(SKIPPING, connect_seconds=0.3)
@@ -50,7 +50,7 @@ async def test_a_request_that_allows_more_silence_than_the_sender_gets_it() -> N
 
 
 async def test_a_request_that_allows_less_silence_than_the_sender_shortens_nothing() -> None:
-    """Who names a short time for the whole attempt says nothing about the silence inside of it."""
+    """A short total timeout on an endpoint must not shorten the read timeout."""
     with ScriptedServer(silent) as server:
         async with sending(limits=SHORT_SILENCE) as here:
             facts = await here.send(request(server.url(), seconds=30.0, silence=0.01))
@@ -87,7 +87,7 @@ async def test_silence_in_the_middle_of_a_body_keeps_the_status() -> None:
 
 
 async def send_in_steps(steps, *, body=b"{}", receive_buffer=None):
-    """Run each step on the server after most of the allowed silence has passed, and return the request's result."""
+    """Run each server step after most of the read timeout has passed, and return the request's result."""
     turns, finished = queue.SimpleQueue(), []
 
     def script(peer):
@@ -180,7 +180,7 @@ async def test_a_connection_that_is_never_accepted_ends_in_the_connect_timeout()
 
 @pytest.mark.parametrize("scheme", ["http", "https"])
 async def test_connecting_that_may_take_longer_than_silence_ends_in_the_connect_timeout(scheme: str) -> None:
-    """Neither a connection that is not made nor a handshake that is not answered is a silence of the receiver's."""
+    """A pending TCP connect or TLS handshake ends in the connect timeout, even if that is the longer one."""
     limits = replace(SKIPPING, connect_seconds=0.5, silence_seconds=0.1)
     with never_accepting() as dead, ScriptedServer(silent) as mute:
         async with sending(limits=limits) as here:
@@ -219,7 +219,7 @@ async def test_the_silent_do_not_hold_up_the_others() -> None:
 
 @pytest.mark.slow
 async def test_a_drip_every_three_seconds_is_not_silence_to_libcurl() -> None:
-    """libcurl's own timer would have ended it after seven."""
+    """libcurl's own timer would abort the transfer after seven seconds."""
 
     def script(peer: Peer) -> None:
         peer.read_request()
@@ -272,6 +272,6 @@ async def test_an_endpoint_that_is_silent_after_a_stall_is_silent() -> None:
             await server.saw(lambda: len(server.requests) == 1)
             await here.skip(2 * STALL)
             await here.skip(0.6 * SILENCE)
-            assert not future.done(), "the silence is counted from the end of the stall"
+            assert not future.done(), "the read timeout must count from the end of the stall"
             facts = await here.skip_until_done(future, 0.6 * SILENCE)
     assert facts.error_class is ErrorClass.SILENCE_TIMEOUT

@@ -1,4 +1,4 @@
-"""TLS: certificates are verified against the url's name, pinned or not, and nothing from outside turns that off."""
+"""Certificates are verified against the URL's hostname, and the environment cannot disable verification."""
 
 import asyncio
 import ssl
@@ -39,7 +39,7 @@ def everything_is_here(_name: str, _asked: int) -> Records:
 async def test_pinning_keeps_the_name_for_sni_host_header_and_certificate(
     authority: Authority, trusting: SendLimits
 ) -> None:
-    """Two sites on one address, told apart by SNI alone."""
+    """Two sites share one address and differ only by SNI."""
     asked_for: list[str] = []
     context, other = authority.issue(A_NAME).context(), authority.issue(B_NAME).context()
 
@@ -71,9 +71,9 @@ async def test_certificates_that_do_not_hold_are_refused_as_such(
     monkeypatch.setenv("PYTHONHTTPSVERIFY", "0")
     bad = {
         "expired": authority.issue(A_NAME, expired=True).context(),
-        "of an unknown authority": stranger.issue(A_NAME).context(),
-        "of another name": authority.issue(B_NAME).context(),
-        "without its intermediate": between.issue(A_NAME).context(),
+        "unknown CA": stranger.issue(A_NAME).context(),
+        "wrong hostname": authority.issue(B_NAME).context(),
+        "missing intermediate": between.issue(A_NAME).context(),
     }
     with ScriptedDns(everything_is_here) as dns:
         async with sending(limits=trusting, dns=dns.address) as here:
@@ -90,7 +90,7 @@ async def test_certificates_that_do_not_hold_are_refused_as_such(
 async def test_a_handshake_that_fails_otherwise_is_no_certificate_error(
     authority: Authority, trusting: SendLimits
 ) -> None:
-    """TLS 1.1 only, no TLS at all, and a reset."""
+    """The servers offer only TLS 1.1, speak no TLS, or reset the connection."""
     old = authority.issue(A_NAME).context()
     with pytest.warns(DeprecationWarning, match="TLSv1_1"):
         old.maximum_version = ssl.TLSVersion.TLSv1_1
@@ -137,7 +137,7 @@ async def test_time_spent_waiting_for_a_place_is_not_taken_from_connecting(
         peer.answer()
 
     def shake_slowly(*_: object) -> None:
-        time.sleep(0.1)  # in the server's thread
+        time.sleep(0.1)  # This runs in the server's thread.
 
     context = authority.issue(A_NAME).context()
     context.sni_callback = shake_slowly
@@ -197,7 +197,7 @@ async def test_a_peer_that_ends_tls_without_saying_so_leaves_the_status(
         peer.read_request()
         peer.send(b"HTTP/1.1 500 No\r\nContent-Length: 100\r\n\r\nhalf")
         assert isinstance(peer.socket, ssl.SSLSocket)
-        # no close_notify: the TCP connection simply ends
+        # End the TCP connection without close_notify.
         peer.socket.shutdown(2)
 
     context = authority.issue(A_NAME).context()
@@ -208,7 +208,7 @@ async def test_a_peer_that_ends_tls_without_saying_so_leaves_the_status(
 
 
 async def test_many_handshakes_at_once_leave_the_loop_its_turns(authority: Authority, trusting: SendLimits) -> None:
-    """A wake-up whose time is over ends; here after a single socket, however quick or busy the machine is."""
+    """A negative time budget ends each wakeup after one socket, regardless of machine speed."""
     context = authority.issue(A_NAME).context()
     loop, turns, done = asyncio.get_running_loop(), 0, False
 
@@ -224,7 +224,7 @@ async def test_many_handshakes_at_once_leave_the_loop_its_turns(authority: Autho
             facts = await here.send_all(*[request(server.url(host=A_NAME), seconds=60.0) for _ in range(30)])
             done = True
     assert {each.status_code for each in facts} == {200}
-    # each handshake is some milliseconds of work: others can be asked between any two of them
+    # Each handshake takes milliseconds of CPU time, so the event loop must run between them.
     assert turns >= 30
 
 
@@ -234,7 +234,7 @@ END_HEADERS = 4
 
 
 def speak_http2(peer: Peer, pinged: threading.Event) -> None:
-    """Answer each stream with 204 once it ended; header compression is not even looked at. Ping after the first."""
+    """Respond to each finished stream with 204, and send a PING after the first. Request headers are not decoded."""
     file = peer.socket.makefile("rb")
     assert file.read(24) == b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
     peer.send(_frame(FRAME_SETTINGS, 0, 0, b""))
@@ -244,7 +244,7 @@ def speak_http2(peer: Peer, pinged: threading.Event) -> None:
         if kind == FRAME_SETTINGS and not flags & ACK:
             peer.send(_frame(FRAME_SETTINGS, ACK, 0, b""))
         if kind in (FRAME_DATA, FRAME_HEADERS) and flags & END_STREAM:
-            # 0x89 is ":status: 204" in the static table (RFC 7541, appendix A)
+            # 0x89 is ":status: 204" in the static table (RFC 7541, appendix A).
             peer.send(_frame(FRAME_HEADERS, END_HEADERS | END_STREAM, stream, b"\x89"))
             if not pinged.is_set():
                 peer.pause(0.05)
@@ -268,7 +268,7 @@ async def test_http2_is_spoken_where_it_is_offered_and_shares_a_connection(
     ):
         async with sending(limits=trusting, dns=dns.address) as here:
             assert (await here.post(server.url(host=A_NAME))).status_code == 204
-            pinged.wait(30)  # what comes on an idle connection is no reason to leave it here
+            pinged.wait(30)  # A frame on an idle HTTP/2 connection must not close it.
             facts = await here.send_all(*[request(server.url(host=A_NAME), b"x" * 100) for _ in range(30)])
     assert {(each.status_code, each.error_class) for each in facts} == {(204, None)}
     assert server.connections == 1
@@ -277,4 +277,4 @@ async def test_http2_is_spoken_where_it_is_offered_and_shares_a_connection(
 async def test_a_sender_without_authorities_does_not_start(tmp_path: Path) -> None:
     with pytest.raises(NoAuthorities):
         async with sending(limits=replace(PATIENT, ca_file=tmp_path / "missing.pem")):
-            raise AssertionError("it started")
+            raise AssertionError("the sender must not start")
