@@ -1,6 +1,6 @@
-"""What every transport has to do: one test per promise of `relay.broker.Broker`.
+"""The conformance suite, with one test for each guarantee of `relay.broker.Broker`.
 
-`test_conformance.py` runs it on real servers, and on the transport in memory that stands in for them elsewhere.
+`test_conformance.py` runs it against real servers and against the in-memory broker that other tests use.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ LONG = LONGEST_WAIT_SECONDS
 
 
 class Conformance:
-    """The suite. `ground` is the transport."""
+    """Tests that every broker implementation must pass."""
 
     async def test_what_is_announced_is_received_in_order(self, ground: Ground) -> None:
         broker = ground.consumer()
@@ -72,7 +72,7 @@ class Conformance:
         await asyncio.sleep(0)
         assert (await broker.standing()).unread == 0
         await broker.announce([ids(1)])
-        assert deliveries(tuple(await waiting)) == ids(1), "the read was still waiting"
+        assert deliveries(tuple(await waiting)) == ids(1), "the read must still have been waiting"
 
     async def test_a_read_without_news_ends_empty(self, ground: Ground) -> None:
         assert list(await ground.consumer().receive(count=1, wait_seconds=0.05)) == []
@@ -143,7 +143,7 @@ class Conformance:
         assert await heir.standing() == Standing(unread=0, pending=0)
 
     async def test_a_consumer_that_holds_something_outlives_its_process(self, ground: Ground) -> None:
-        """What an ended process had read is still pending, so somebody can take it over."""
+        """Its messages stay pending, so another consumer can reclaim them."""
         stopped, heir = ground.consumer("a"), ground.consumer("b")
         await stopped.announce([[each] for each in ids(10)])
         read = await stopped.receive(count=10, wait_seconds=NOW)
@@ -153,7 +153,7 @@ class Conformance:
         assert deliveries(tuple(await heir.reclaim(idle_seconds=0, count=10))) == ids(9, first=2)
 
     async def test_a_consumer_that_holds_nothing_goes_with_its_process(self, ground: Ground) -> None:
-        """Else a fleet that restarts collects consumers for ever."""
+        """Otherwise consumers would accumulate with every restart."""
         stopped = ground.consumer("a")
         await stopped.announce([ids(1)])
         (message,) = await stopped.receive(count=1, wait_seconds=NOW)
@@ -190,7 +190,7 @@ class Conformance:
         assert ground.told == [BrokerEmptied(), BrokerEmptied()]
 
     async def test_a_read_that_waits_survives_the_loss_of_everything(self, ground: Ground) -> None:
-        """Whatever the server says to whoever was blocked."""
+        """This holds whichever error the server returns to the blocked client."""
         broker, announcer = ground.consumer("a"), ground.consumer("b")
         await announcer.announce([ids(1)])
         await broker.receive(count=1, wait_seconds=NOW)

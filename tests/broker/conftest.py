@@ -1,4 +1,4 @@
-"""What the broker's tests have in common: real servers, one of each kind per worker, and the loop of production."""
+"""Fixtures for the broker tests: one real server of each kind per worker, and the production event loop."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def pytest_asyncio_loop_factories() -> Mapping[str, Callable[[], asyncio.Abstrac
 
 @pytest.fixture(scope="session")
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[[str], StreamServer]]:
-    """Gives the server of a kind, which is started by the first test that asks for it and ends with the worker."""
+    """Yield a function that returns the shared server of a kind, starting it on first use."""
     running: dict[str, StreamServer] = {}
     with ExitStack() as stack:
 
@@ -39,7 +39,7 @@ def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[[str]
 
 @pytest.fixture(params=slow_after(1, KINDS))
 def server(request: pytest.FixtureRequest, servers: Callable[[str], StreamServer]) -> StreamServer:
-    """A running server of each kind in turn, empty."""
+    """Return an empty shared server, once for each kind."""
     running = servers(request.param)
     running.client.flushall()
     return running
@@ -54,7 +54,7 @@ def own_server(
     tmp_path_factory: pytest.TempPathFactory,
     tmp_path: Path,
 ) -> Iterator[OwnServer]:
-    """Starts servers of each kind in turn for one test alone, with options of their own."""
+    """Yield a function that starts a dedicated server with custom options, once for each kind."""
     program = find_stream_program(request.param)
     with ExitStack() as stack:
 
@@ -66,7 +66,7 @@ def own_server(
 
 @pytest.fixture
 async def connect() -> AsyncIterator[Callable[..., RedisStreams]]:
-    """Makes consumers by url, which are closed with the test."""
+    """Yield a function that creates a consumer from a URL. The consumers are closed after the test."""
     async with AsyncExitStack() as stack:
 
         def made(url: str, consumer: str = "a", emit: Listener = lambda _: None) -> RedisStreams:
@@ -79,7 +79,7 @@ async def connect() -> AsyncIterator[Callable[..., RedisStreams]]:
 
 @pytest.fixture
 async def redis_ground(server: StreamServer) -> AsyncIterator[RedisGround]:
-    """A real server of each kind, with consumers as they are asked for."""
+    """Yield a backend on a real server, once for each kind."""
     ground = RedisGround(server)
     yield ground
     await ground.close()
@@ -87,7 +87,7 @@ async def redis_ground(server: StreamServer) -> AsyncIterator[RedisGround]:
 
 @pytest.fixture(params=["memory", *KINDS])
 async def ground(request: pytest.FixtureRequest, servers: Callable[[str], StreamServer]) -> AsyncIterator[Ground]:
-    """Every transport in turn."""
+    """Yield each broker backend, including the in-memory one."""
     made: Ground
     if request.param == "memory":
         made = MemoryGround(MemoryStream())

@@ -1,4 +1,4 @@
-"""What the suite stands on: a transport whose consumers can be had, and whose server can be made to lose everything."""
+"""Broker backends for the conformance suite. Each creates consumers and can simulate data loss."""
 
 from __future__ import annotations
 
@@ -19,21 +19,21 @@ from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.stream_server import StreamServer
 
 address_of = cache(read_address)
-"""Reading a URL loads the system's certificate authorities, which takes longer than most tests."""
+"""Parsing a URL loads the system's CA certificates, which takes longer than most tests."""
 
 
 def ids(count: int, first: int = 1) -> list[UUID]:
-    """So many delivery ids, each from its number."""
+    """Return `count` sequential delivery IDs."""
     return [UUID(int=number) for number in range(first, first + count)]
 
 
 def deliveries(messages: list[Message] | tuple[Message, ...]) -> list[UUID]:
-    """What messages carry, in order."""
+    """Return the delivery IDs in the messages, in order."""
     return list(itertools.chain.from_iterable(message.deliveries for message in messages))
 
 
 def writes(broker: Broker) -> list[Coroutine[Any, Any, object]]:
-    """Every call that changes something at the server, not awaited yet."""
+    """Return a coroutine for each broker call that writes to the server."""
     return [
         broker.announce([ids(1)]),
         broker.receive(count=1, wait_seconds=0),
@@ -51,14 +51,14 @@ def unavailable_because(*reasons):
 
 
 class Ground(ABC):
-    """A transport under test; `told` is what its consumers have emitted."""
+    """A broker implementation under test. `events` holds its consumers' telemetry events."""
 
     def __init__(self) -> None:
         self.told: list[Happening] = []
         self._made: list[Broker] = []
 
     def consumer(self, name: str = "a") -> Broker:
-        """A consumer of this name, closed with the test."""
+        """Create a consumer that is closed after the test."""
         made = self._make(name)
         self._made.append(made)
         return made
@@ -73,19 +73,19 @@ class Ground(ABC):
 
     @abstractmethod
     def flush(self) -> None:
-        """Have the server lose everything."""
+        """Delete all data on the server."""
 
     @abstractmethod
     def insert_alien(self) -> None:
-        """Add an entry that is not Relay's."""
+        """Add an entry that Relay did not write."""
 
     @abstractmethod
     def consumers(self) -> set[str]:
-        """The consumers that the server knows."""
+        """Return the names of the consumers that the server knows."""
 
 
 class MemoryGround(Ground):
-    """The transport in memory."""
+    """The in-memory broker."""
 
     def __init__(self, stream: MemoryStream) -> None:
         super().__init__()

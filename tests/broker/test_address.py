@@ -1,4 +1,4 @@
-"""The forms of the broker's url."""
+"""Parsing of the broker URL."""
 
 from __future__ import annotations
 
@@ -133,7 +133,7 @@ def test_a_refusal_shows_no_credential(url: str) -> None:
 
 @pytest.mark.parametrize("seconds", ["5", "0.5", "0", "-1", "nan"])
 def test_a_socket_timeout_shorter_than_an_idle_read_is_refused(seconds: str) -> None:
-    """Each idle read would be a fault."""
+    """Every idle read would time out."""
     with pytest.raises(AddressRefused, match=f"socket_timeout={seconds}"):
         read_address(f"redis://cache?socket_timeout={seconds}")
 

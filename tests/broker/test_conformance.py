@@ -1,4 +1,4 @@
-"""Every transport keeps the promises of the Protocol."""
+"""Every broker implementation satisfies the `Broker` protocol."""
 
 from __future__ import annotations
 
@@ -6,4 +6,4 @@ from tests.broker.conformance import Conformance
 
 
 class TestEveryTransport(Conformance):
-    """The suite, on each ground of `conftest.py`."""
+    """The conformance suite, run against each backend in `conftest.py`."""

@@ -1,4 +1,4 @@
-"""Consumers come and go, and what they held stays, on real servers of each kind."""
+"""Removing idle consumers never loses their pending messages, on real servers of each kind."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from tests.broker.grounds import RedisGround, deliveries, ids
 
 @pytest.fixture
 def gone_at_once(redis_ground: RedisGround) -> None:
-    """Whoever holds nothing counts as gone, however lately it asked."""
+    """Make every consumer without pending messages eligible for removal immediately."""
     redis_ground.gone_seconds = 0.0
 
 
@@ -36,7 +36,7 @@ async def test_a_consumer_that_has_just_asked_is_not_forgotten(redis_ground: Red
 async def test_a_killed_consumer_is_kept_until_all_that_it_held_is_taken_over(
     gone_at_once: None, redis_ground: RedisGround
 ) -> None:
-    """A clean-up after one claim would lose the other nine."""
+    """Removing the consumer after the first reclaim would lose the other nine messages."""
     killed, heir = redis_ground.consumer("killed"), redis_ground.consumer("heir")
     await killed.announce([[each] for each in ids(10)])
     await killed.receive(count=10, wait_seconds=0)
@@ -59,7 +59,7 @@ async def test_a_forgotten_consumer_reads_on(gone_at_once: None, redis_ground: R
 
 
 async def test_nothing_is_lost_between_reading_and_forgetting(gone_at_once: None, redis_ground: RedisGround) -> None:
-    """That a consumer holds nothing is looked at in the step that removes it."""
+    """The check for pending messages and the removal are atomic."""
     reader, cleaner, heir = (redis_ground.consumer(name) for name in ("reader", "cleaner", "heir"))
     await reader.announce([[each] for each in ids(200)])
 
@@ -76,7 +76,7 @@ async def test_nothing_is_lost_between_reading_and_forgetting(gone_at_once: None
 
 
 async def test_a_long_pending_list_is_looked_through_in_turns(redis_ground: RedisGround) -> None:
-    """A server looks at ten times as many as are asked for; the next call goes on behind them."""
+    """The server scans ten times the requested count, and the next call resumes from its cursor."""
     holder, heir = redis_ground.consumer("holder"), redis_ground.consumer("heir")
     await holder.announce([[each] for each in ids(100)])
     await holder.receive(count=100, wait_seconds=0)

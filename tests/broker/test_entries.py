@@ -1,4 +1,4 @@
-"""Messages on the wire, and answers of servers of every version, read."""
+"""Encoding stream entries and parsing the replies of each server version."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def test_a_read_gives_what_was_written() -> None:
 @pytest.mark.parametrize(
     "fields",
     [
-        None,  # deleted and still pending
+        None,  # The entry was deleted while pending.
         (),
         (b"ids",),
         (b"payload", WRITTEN[1]),
@@ -43,10 +43,10 @@ def test_what_relay_did_not_write_is_told_apart(fields: tuple[bytes, ...] | None
 
 
 def test_a_claim_of_two_elements_is_read() -> None:
-    """Before 7.0, deleted entries stand among the others as nil."""
+    """Before Redis 7.0, deleted entries appear as nil."""
     assert read_claimed((b"0-0", [None, (b"5-1", WRITTEN)])) == (b"0-0", Entries((MESSAGE,)))
 
 
 def test_a_claim_of_three_elements_is_read() -> None:
-    """From 7.0 on the third names deleted entries."""
+    """Since Redis 7.0, the third element lists deleted entries."""
     assert read_claimed((b"9-0", [(b"5-1", WRITTEN)], [b"5-0"])) == (b"9-0", Entries((MESSAGE,)))

@@ -1,4 +1,4 @@
-"""What a server says of itself, read without leaving a trace, on real servers of each kind."""
+"""Reading server information without side effects, on real servers of each kind."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A server that says nothing, and one that has nothing to say: the first is a fault within seconds, the second none."""
+"""An unresponsive server causes an error within seconds, and an idle server causes none."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ CALLS: dict[str, Callable[[Broker], Awaitable[object]]] = {
 async def test_a_server_that_hangs_under_a_waiting_read_is_noticed_and_found_again(
     own_server: Callable[..., StreamServer], connect: Callable[..., RedisStreams]
 ) -> None:
-    """A half-open connection raises nothing by itself."""
+    """A half-open connection raises no error on its own."""
     server = own_server()
     broker, announcer = connect(server.url), connect(server.url, "b")
     await broker.receive(count=1, wait_seconds=0)
@@ -41,13 +41,13 @@ async def test_a_server_that_hangs_under_a_waiting_read_is_noticed_and_found_aga
     server.thaw()
     await announcer.announce([ids(1)])
     found = [*await broker.receive(count=1, wait_seconds=1.0), *await broker.reclaim(idle_seconds=0, count=1)]
-    assert set(deliveries(found)) == set(ids(1))  # by the read that went on at the server, or by this one
+    assert set(deliveries(found)) == set(ids(1))  # Either the abandoned read or the new one got the message.
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("server", ["valkey"], indirect=True)
 async def test_every_call_on_a_half_open_connection_ends_within_its_bound(server: StreamServer) -> None:
-    """Those that had a connection, and those that have to make one."""
+    """This covers calls with an existing connection and calls that must open one."""
     async with Link(server.url) as link:
         ground = RedisGround(server, link.dsn)
         broker = ground.consumer()
@@ -63,7 +63,7 @@ async def test_every_call_on_a_half_open_connection_ends_within_its_bound(server
 
 @pytest.mark.parametrize("server", ["valkey"], indirect=True)
 async def test_closing_a_half_open_connection_ends_within_its_bound(server: StreamServer) -> None:
-    """A process stops though its broker hangs."""
+    """A process must be able to stop while its broker hangs."""
     async with Link(server.url) as link:
         broker = RedisGround(server, link.dsn).consumer()
         await broker.receive(count=1, wait_seconds=0)
@@ -74,7 +74,7 @@ async def test_closing_a_half_open_connection_ends_within_its_bound(server: Stre
 
 @pytest.mark.parametrize("call", CALLS)
 async def test_a_connection_that_was_cut_is_made_anew(redis_ground: RedisGround, call: str) -> None:
-    """The server, or what stands in between, closes what is idle; the next call must not pay for it."""
+    """Servers and proxies close idle connections, and the next call must still succeed."""
     broker = redis_ground.consumer()
     await broker.receive(count=1, wait_seconds=0)
     redis_ground.server.client.client_kill_filter(_type="normal", skipme=True)
@@ -83,7 +83,7 @@ async def test_a_connection_that_was_cut_is_made_anew(redis_ground: RedisGround,
 
 @pytest.mark.slow
 async def test_an_idle_read_is_no_fault_and_keeps_its_connection(redis_ground: RedisGround) -> None:
-    """For as long as a read may wait, which is more than the client library's own default."""
+    """The longest blocking read exceeds the client library's default timeout."""
     broker = redis_ground.consumer()
     await broker.receive(count=1, wait_seconds=0)
     before = redis_ground.server.client.info("stats")["total_connections_received"]
@@ -98,6 +98,6 @@ async def test_more_calls_at_once_than_connections_take_turns(redis_ground: Redi
 
 
 async def test_a_read_that_may_not_wait_does_not_wait_for_ever(redis_ground: RedisGround) -> None:
-    """BLOCK 0 is for ever, and would end as `BrokerUnavailable` at the bound of the call."""
+    """BLOCK 0 means forever, and would end in `BrokerUnavailable` at the call's timeout."""
     for seconds in (0.0, 0.0001, -1.0):
         assert list(await redis_ground.consumer().receive(count=1, wait_seconds=seconds)) == []

@@ -1,4 +1,4 @@
-"""Whatever a server loses, reading goes on by itself, on real servers of each kind."""
+"""Reading recovers automatically from any data loss, on real servers of each kind."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ STREAM = "relay.deliveries"
 
 
 async def blocked(server: StreamServer, count: int = 1) -> None:
-    """Return once so many reads wait at the server."""
+    """Wait until `count` reads are blocked on the server."""
 
     async def wait() -> bool:
         return bool(server.client.info("clients")["blocked_clients"] == count)
 
-    await eventually(wait, 30, f"{count} reads wait")
+    await eventually(wait, 30, f"{count} reads are blocked")
 
 
 def swap(client: Any) -> None:
@@ -57,17 +57,18 @@ async def test_a_read_that_waits_gets_what_is_announced_after_a_loss(redis_groun
 
 
 async def test_what_was_announced_while_there_was_no_group_is_read(redis_ground: RedisGround) -> None:
-    """XADD makes the stream again without its group, which must not begin at the end."""
+    """XADD recreates the stream without its group, so the new group must start from the beginning."""
     broker = redis_ground.consumer()
     await broker.receive(count=1, wait_seconds=0)
     redis_ground.flush()
     await broker.announce([[each] for each in ids(500)])
-    assert (await broker.standing()).unread == 0  # nobody is there to read it, so nothing stands in a sweep's way
+    # Without a group, nothing counts as unread, so the sweep is not held back.
+    assert (await broker.standing()).unread == 0
     assert deliveries(tuple(await broker.receive(count=500, wait_seconds=0))) == ids(500)
 
 
 async def test_a_destroyed_group_reads_what_is_in_the_stream_again(redis_ground: RedisGround) -> None:
-    """What it had read is announced twice rather than lost."""
+    """Messages are delivered twice rather than lost."""
     broker = redis_ground.consumer()
     await broker.announce([ids(1), ids(1, first=2)])
     await broker.receive(count=1, wait_seconds=0)
@@ -78,7 +79,7 @@ async def test_a_destroyed_group_reads_what_is_in_the_stream_again(redis_ground:
 async def test_a_server_that_was_restarted_empty_is_read_again(
     own_server: Callable[..., StreamServer], connect: Callable[..., RedisStreams]
 ) -> None:
-    """A server without persistence comes back, and nothing of Relay is restarted."""
+    """A server without persistence restarts while Relay keeps running."""
     server, told = own_server(), list[Happening]()
     broker = connect(server.url, emit=told.append)
     await broker.announce([ids(1)])
@@ -99,7 +100,7 @@ async def test_a_server_that_was_restarted_empty_is_read_again(
 async def test_a_stream_that_is_evicted_is_made_again(
     own_server: Callable[..., StreamServer], connect: Callable[..., RedisStreams]
 ) -> None:
-    """Under an eviction policy, whoever else fills the server evicts the stream."""
+    """With an eviction policy, another client that fills the server can evict the stream."""
     server, told = own_server("--maxmemory-policy", "allkeys-lru"), list[Happening]()
     broker = connect(server.url, emit=told.append)
     await broker.announce([ids(50)])
@@ -120,7 +121,7 @@ async def test_a_stream_that_is_evicted_is_made_again(
 
 
 async def test_a_stream_that_is_lost_all_the_time_is_a_fault_with_its_reason(redis_ground: RedisGround) -> None:
-    """NOGROUP comes at once, so whoever reads in a loop would go round and round, a line each time."""
+    """NOGROUP returns immediately, so a reader would otherwise spin and log a line each time."""
     broker = redis_ground.consumer()
     for _ in range(MOST_REMADE):
         await broker.receive(count=1, wait_seconds=0)
@@ -132,7 +133,7 @@ async def test_a_stream_that_is_lost_all_the_time_is_a_fault_with_its_reason(red
 
 @pytest.mark.parametrize("server", KINDS, indirect=True)  # The two servers report the loss with different errors.
 async def test_two_calls_that_find_the_group_gone_make_it_once(redis_ground: RedisGround) -> None:
-    """A line per loss, not per task."""
+    """The loss is reported once, not once per task."""
     broker = redis_ground.consumer()
     await broker.receive(count=1, wait_seconds=0)
     waiting = [asyncio.create_task(broker.receive(count=1, wait_seconds=LONGEST_WAIT_SECONDS)) for _ in range(4)]
@@ -143,7 +144,7 @@ async def test_two_calls_that_find_the_group_gone_make_it_once(redis_ground: Red
 
 
 async def test_a_fleet_that_finds_the_group_gone_makes_one(redis_ground: RedisGround) -> None:
-    """BUSYGROUP is no fault."""
+    """BUSYGROUP is not an error."""
     fleet = [redis_ground.consumer(name) for name in "abcd"]
     await asyncio.gather(*(each.receive(count=1, wait_seconds=0) for each in fleet))
     redis_ground.flush()
@@ -153,7 +154,7 @@ async def test_a_fleet_that_finds_the_group_gone_makes_one(redis_ground: RedisGr
 
 
 async def test_trimming_by_somebody_else_leaves_nothing_to_trip_over(redis_ground: RedisGround) -> None:
-    """Entries that were deleted while pending are dropped by the server, which counts them as pending until then."""
+    """The server counts deleted entries as pending until a reclaim drops them."""
     broker = redis_ground.consumer()
     await broker.announce([[each] for each in ids(10)])
     await broker.receive(count=5, wait_seconds=0)
@@ -168,7 +169,7 @@ async def test_trimming_by_somebody_else_leaves_nothing_to_trip_over(redis_groun
 async def test_a_group_that_was_moved_past_the_stream_is_made_anew_by_the_next_look_for_what_stalled(
     redis_ground: RedisGround, moved_to: str
 ) -> None:
-    """It would read nothing for years, and whatever is announced would stay in the stream."""
+    """Otherwise the group would never read anything, and announcements would pile up."""
     reader, announcer = redis_ground.consumer("a"), redis_ground.consumer("b")
     await reader.receive(count=1, wait_seconds=0)
     redis_ground.server.client.xgroup_setid(STREAM, GROUP, moved_to)

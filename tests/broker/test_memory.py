@@ -1,4 +1,4 @@
-"""The switches of the broker in memory make the faults that its users are to live with."""
+"""The in-memory broker simulates the failures that its callers must tolerate."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a server refuses is told in words that say what to do, and is over as soon as it is over."""
+"""Server errors produce actionable messages, and the client recovers as soon as the server does."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ async def test_a_replica_takes_nothing_until_it_is_promoted(own_server: OwnServe
 async def test_a_server_that_takes_no_writes_answers_what_it_holds_and_nothing_else(
     own_server: OwnServer, connect: Connect
 ) -> None:
-    """What `standing` answers is no sign that the broker serves."""
+    """A successful `standing` call does not prove that the broker is usable."""
     server = own_server()
     broker = connect(server.url)
     await broker.announce([ids(1)])
@@ -93,7 +93,7 @@ async def test_a_read_that_waits_on_a_primary_that_is_demoted_ends(own_server: O
     async def waits() -> bool:
         return bool(server.client.info("clients")["blocked_clients"])
 
-    await eventually(waits, 30, "the read waits")
+    await eventually(waits, 30, "the read is blocked")
     server.client.replicaof(LOOPBACK, free_port())
     with unavailable_because("READONLY"):
         await waiting
@@ -158,9 +158,9 @@ async def test_a_server_that_loads_is_waited_for(own_server: OwnServer, connect:
             await broker.announce([ids(1)])
         except BrokerUnavailable as refused:
             return refused.reason == "LOADING"
-        raise AssertionError("it was too quick")
+        raise AssertionError("the server finished loading too early")
 
-    await eventually(loads, 30, "it says that it loads")
+    await eventually(loads, 30, "the server reports LOADING")
     server.client.config_set("key-load-delay", 0)
 
     async def loaded() -> bool:
@@ -168,7 +168,7 @@ async def test_a_server_that_loads_is_waited_for(own_server: OwnServer, connect:
             return bool(await broker.receive(count=3, wait_seconds=0))
         return False
 
-    await eventually(loaded, 30, "it has loaded, with what it had")
+    await eventually(loaded, 30, "the server has loaded its data")
 
 
 async def test_a_password_that_is_missing_or_wrong_is_told_apart(own_server: OwnServer, connect: Connect) -> None:
@@ -265,7 +265,7 @@ async def test_an_old_server_is_refused_with_its_version(connect: Connect, versi
 async def test_what_was_reached_and_is_something_else_is_not_said_to_be_out_of_reach(
     connect: Connect, answer: bytes
 ) -> None:
-    """A web server, or PostgreSQL, which hangs up; or what waits for a handshake of TLS."""
+    """The peer imitates a web server, PostgreSQL, or a service that expects a TLS handshake."""
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.read(100)

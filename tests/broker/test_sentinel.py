@@ -1,4 +1,4 @@
-"""Behind real Sentinels: whichever server is the primary is found, and found again."""
+"""Finding the primary through real Sentinels, including after a failover."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ Connect = Callable[..., RedisStreams]
 
 @dataclass(frozen=True, slots=True)
 class Watched:
-    """A primary with its replica, and the url of those who watch them: a Sentinel that is away, and one that is not."""
+    """A primary, its replica and a Sentinel. `url` also lists a second Sentinel that is down."""
 
     primary: StreamServer
     replica: StreamServer
@@ -32,12 +32,12 @@ class Watched:
         return f"redis+sentinel://{LOOPBACK}:{free_port()},{LOOPBACK}:{self.sentinel.port}/mymaster"
 
     def replicate(self) -> None:
-        """Return once the replica has all that was written so far: the server waits for what this client wrote."""
+        """Wait until the replica has all writes so far. WAIT covers only this client's writes, so make one first."""
         self.primary.client.set("mark", "")
         assert self.primary.client.wait(1, 10_000) == 1
 
     async def settled(self) -> None:
-        """Return once the Sentinel would promote the replica."""
+        """Wait until the Sentinel is able to promote the replica."""
 
         async def known() -> bool:
             replicas = self.sentinel.client.execute_command("SENTINEL", "REPLICAS", "mymaster")
@@ -63,7 +63,7 @@ async def watched(own_server: Callable[..., StreamServer]) -> Watched:
 
 @pytest.fixture
 def sentinel(own_server):
-    """A Sentinel that watches a primary without a replica."""
+    """Return a Sentinel that monitors a primary without a replica."""
     return own_server(f"sentinel monitor mymaster {LOOPBACK} {own_server().port} 1", sentinel=True)
 
 
@@ -74,7 +74,7 @@ async def works_again(broker: RedisStreams) -> None:
             return True
         return False
 
-    await eventually(announces, FAILOVER_SECONDS, "something can be announced")
+    await eventually(announces, FAILOVER_SECONDS, "an announcement succeeds")
 
 
 @pytest.mark.slow
@@ -97,12 +97,12 @@ async def test_a_primary_that_dies_is_left_for_its_successor(watched: Watched, c
         await waiting
     await works_again(broker)
     assert ids(1, first=99)[0] in deliveries(tuple(await broker.receive(count=9, wait_seconds=1)))
-    assert message in await broker.reclaim(idle_seconds=0, count=9)  # the successor knows what was pending
+    assert message in await broker.reclaim(idle_seconds=0, count=9)  # The new primary has the pending entries.
 
 
 @pytest.mark.slow
 async def test_a_primary_that_hangs_is_left_for_its_successor(watched: Watched, connect: Connect) -> None:
-    """Its connections stay open and say nothing."""
+    """Its connections stay open but silent."""
     broker = connect(watched.url)
     await broker.announce([ids(1)])
     await broker.receive(count=1, wait_seconds=1)
@@ -118,7 +118,7 @@ async def test_a_primary_that_hangs_is_left_for_its_successor(watched: Watched, 
 
 @pytest.mark.slow
 async def test_a_primary_that_is_demoted_is_left_for_its_successor(watched: Watched, connect: Connect) -> None:
-    """It still answers, with READONLY."""
+    """The old primary still responds, with READONLY."""
     broker = connect(watched.url)
     await broker.announce([ids(1)])
     watched.replicate()

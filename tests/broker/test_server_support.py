@@ -1,4 +1,4 @@
-"""The servers of the tests are a run's own, so that it finds what a killed worker left behind."""
+"""Test servers can be traced to their test run, so that it can clean up after a killed worker."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from tests.support.tools import Program
 
 
 def started_in(folder: Path) -> list[int]:
-    """The processes that have a folder in their environment, as `tests.support.run` looks for them."""
+    """Return the PIDs whose environment mentions the directory, the way `tests.support.run` finds them."""
     found = []
     for entry in Path("/proc").iterdir():
         if entry.name.isdigit() and int(entry.name) != os.getpid():
             try:
                 if os.fsencode(folder) in (entry / "environ").read_bytes():
                     found.append(int(entry.name))
-            except OSError:  # it is gone, or another user's
+            except OSError:  # The process has exited or belongs to another user.
                 continue
     return found
 

@@ -1,4 +1,4 @@
-"""What is unread, counted where the server's own `lag` is null or wrong, on real servers of each kind."""
+"""Counting unread messages when the server's `lag` is null or wrong, on real servers of each kind."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ STREAM = "relay.deliveries"
 
 
 async def test_unread_is_right_after_deletes(redis_ground: RedisGround) -> None:
-    """The server's lag is null after them, and all that is acknowledged is deleted."""
+    """The server's `lag` is null after a delete, and Relay deletes every acknowledged entry."""
     broker = redis_ground.consumer()
     await broker.announce([[each] for each in ids(5)])
     names = [entry.decode() for entry, _ in redis_ground.server.client.xrange(STREAM)]
@@ -21,7 +21,7 @@ async def test_unread_is_right_after_deletes(redis_ground: RedisGround) -> None:
 
 
 async def test_unread_is_right_after_a_trim(redis_ground: RedisGround) -> None:
-    """The server's lag is too large then before 7.4.2."""
+    """Before Redis 7.4.2, the server's `lag` is too large after a trim."""
     broker = redis_ground.consumer()
     await broker.receive(count=1, wait_seconds=0)
     await broker.announce([[each] for each in ids(5)])
@@ -63,7 +63,7 @@ async def test_the_oldest_unread_message_says_for_how_long_it_stands_there(redis
 
 
 async def test_a_message_of_the_time_to_come_stands_there_for_less_than_nothing(redis_ground: RedisGround) -> None:
-    """The server's clock was put back: ids go on from the latest."""
+    """After the server's clock is set back, entry IDs continue from the latest one."""
     broker, client = redis_ground.consumer(), redis_ground.server.client
     await broker.receive(count=1, wait_seconds=0)
     seconds, _ = client.time()

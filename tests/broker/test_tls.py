@@ -1,4 +1,4 @@
-"""TLS to a real server, with its own authority and with a certificate for the client."""
+"""TLS connections to a real server, with a private CA and with a client certificate."""
 
 from __future__ import annotations
 
@@ -15,7 +15,8 @@ from tests.support.stream_server import StreamServer
 
 Connect = Callable[..., RedisStreams]
 
-pytestmark = pytest.mark.parametrize("own_server", ["redis"], indirect=True)  # the wheel's server has no TLS
+# The server from the wheel is built without TLS.
+pytestmark = pytest.mark.parametrize("own_server", ["redis"], indirect=True)
 
 
 @pytest.fixture
@@ -27,7 +28,7 @@ def certificate(tmp_path: Path) -> ServerCertificate:
 def encrypted(
     certificate: ServerCertificate, *more: str, clients: ClientAuthority | None = None
 ) -> tuple[int, list[str]]:
-    """A port, and the options with which a server speaks TLS there, to clients of an authority if one is given."""
+    """Return a port and the server options for TLS on it. With `clients`, require a certificate from that CA."""
     port = free_port()
     files = ["--tls-cert-file", str(certificate.certificate), "--tls-key-file", str(certificate.key)]
     authority = ["--tls-ca-cert-file", str(clients.path if clients else certificate.authority)]
