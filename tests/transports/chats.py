@@ -1,4 +1,4 @@
-"""A Telegram chat and a Discord webhook made ready, events for them, and what becomes of their answers."""
+"""Sample Telegram and Discord destinations, with helpers that build messages and read responses."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import SendFacts
 from relay.domain.endpoints.config import Destination, SignatureProfile, Transport
-from relay.transports.chat import Platforms
-from relay.transports.registry import Prepared, prepare
+from relay.transports.base import Platforms, Prepared
+from relay.transports.registry import prepare
 from tests.transports.samples import AT, CLAIMED, DESTINATION, ENTROPY
 
 BOT_SECRET = "AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
@@ -25,43 +25,43 @@ TELEGRAM = replace(
     transport=Transport.TELEGRAM,
     url="telegram://-1001234567890",
     secret=Secret(BOT),
-    **_CHAT,  # type: ignore[arg-type]  # fields of different types in one mapping
+    **_CHAT,  # type: ignore[arg-type] # The mapping holds fields of different types.
 )
 DISCORD = replace(
     DESTINATION,
     transport=Transport.DISCORD,
     url="discord://4711",
     secret=Secret(HOOK),
-    **_CHAT,  # type: ignore[arg-type]  # fields of different types in one mapping
+    **_CHAT,  # type: ignore[arg-type] # The mapping holds fields of different types.
 )
 
 
 def ready(destination: Destination) -> Prepared:
-    """The destination as the dispatcher keeps it."""
+    """Prepare the destination as the dispatcher would."""
     return prepare(destination, user_agent="Relay/1.2.3", timeout_seconds=10.0, platforms=PLATFORMS)
 
 
 def event(payload: bytes | str, content_type: str = "text/plain", **changes: Any) -> ClaimedDelivery:
-    """A claimed delivery of that payload."""
+    """Return a claimed delivery with the given payload."""
     body = payload.encode() if isinstance(payload, str) else payload
     return CLAIMED._replace(payload=body, content_type=content_type, **changes)
 
 
 def message(destination: Destination, claimed: ClaimedDelivery) -> dict[str, Any]:
-    """The JSON that is sent for it."""
+    """Return the JSON body that is sent for the delivery."""
     request = ready(destination).request(claimed, timestamp=AT, entropy=ENTROPY)
     sent: dict[str, Any] = json.loads(request.body)
     return sent
 
 
 def shown(destination: Destination, claimed: ClaimedDelivery) -> str:
-    """The text that stands in the chat."""
+    """Return the text that appears in the chat."""
     sent = message(destination, claimed)
     text: str = sent["text" if destination.transport is Transport.TELEGRAM else "content"]
     return text
 
 
 def read(destination: Destination, status: int, body: object, *headers: tuple[str, str]) -> SendFacts:
-    """What the transport makes of an answer."""
+    """Return the transport's interpretation of a response."""
     snippet = body if isinstance(body, bytes) else json.dumps(body, separators=(",", ":")).encode()
     return ready(destination).read(SendFacts(status, headers=headers, snippet=snippet))

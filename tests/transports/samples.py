@@ -1,4 +1,4 @@
-"""A destination and a delivery claimed for it, from which tests vary one thing at a time."""
+"""A sample destination and claimed delivery, which tests vary one field at a time."""
 
 import hashlib
 from datetime import UTC, datetime

@@ -1,4 +1,4 @@
-"""Claims about what chat platforms' answers become: the common facts, ruled by the one table."""
+"""Chat platform responses are translated into send results that the common rules classify."""
 
 from __future__ import annotations
 
@@ -14,7 +14,8 @@ from relay.domain.delivery.outcome import OutcomeClass, rule
 from relay.domain.delivery.request import ErrorClass, Meaning, SendFacts
 from relay.domain.endpoints.config import Destination
 from relay.domain.endpoints.signing import InvalidSecret
-from relay.transports import discord, telegram
+from relay.transports.discord import responses as discord
+from relay.transports.telegram import responses as telegram
 from tests.transports.chats import BOT, BOT_SECRET, DISCORD, HOOK, TELEGRAM, event, read, ready
 from tests.transports.samples import AT, CLAIMED, ENTROPY
 
@@ -36,7 +37,7 @@ def reason(facts: SendFacts) -> str:
 
 @pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
 def test_chat_platforms_are_ruled_by_the_one_table_with_exceptions_of_their_own(destination: Destination) -> None:
-    """A token, a chat or a webhook that is no longer good ends its endpoint; a bare yes is no proof."""
+    """An invalid token, chat or webhook disables the endpoint, and a bare 2xx does not prove delivery."""
     ruled = {status: reason(read(destination, status, b"")) for status in STATUSES}
     proven = {200, 204} if destination is DISCORD else set()
     for status in STATUSES:
@@ -123,7 +124,7 @@ def test_the_longer_of_two_waits_counts_and_stands_first() -> None:
     ],
 )
 def test_telegrams_errors_are_told_in_its_own_words(status: int, description: str, expected: str) -> None:
-    """A text that Telegram cannot take is not tried again."""
+    """A message that Telegram rejects is not retried."""
     facts = read(TELEGRAM, status, refused(status, description))
     assert (reason(facts), facts.detail.startswith(description)) == (expected, True)
 

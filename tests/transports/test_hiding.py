@@ -1,4 +1,4 @@
-"""What a receiver repeats of our credentials is not kept, in whatever part of its answer."""
+"""Credentials that a receiver echoes are redacted from every part of its response."""
 
 from dataclasses import replace
 
@@ -10,7 +10,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.attempt import snippet_text
 from relay.domain.delivery.request import ErrorClass, SendFacts
 from relay.domain.endpoints.config import Destination, SignatureProfile
-from relay.transports.http import build, prepare
+from relay.transports.http.request import build, prepare
 from relay.transports.redaction import LEAST_CUT, Hidden
 from tests.transports.samples import AT, CLAIMED, DESTINATION, ENTROPY
 
@@ -55,7 +55,7 @@ def test_a_credential_that_is_cut_off_at_the_end_is_not_kept_either(value: str) 
 @pytest.mark.parametrize("value", VALUES)
 @pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be", "utf-32-le"])
 def test_a_credential_with_nul_between_its_letters_is_not_kept(value: str, encoding: str) -> None:
-    """The stored text is without NUL, so what a machine answers in UTF-16 is plain there."""
+    """NUL characters are removed before storage, which would turn a UTF-16 credential into plain text."""
     for echo in (f"who is {value}?", f"who is {value[:-1]}"):
         kept = snippet_text(read(echo.encode(encoding)).snippet)
         assert kept.removesuffix("?") == "who is ***"
@@ -101,7 +101,7 @@ def test_a_token_in_the_path_of_a_well_known_service_is_shown_nowhere(url: str) 
     "signature", ["v1=" + "0a" * 32, "v1," + "aB3+" * 10 + "/x9=", "sha256=" + "f1" * 32, "t=1,v1=" + "9" * 64]
 )
 def test_a_signature_that_is_cut_off_at_the_end_is_not_kept_either(signature: str) -> None:
-    """What is missing of it could be guessed."""
+    """The missing characters could be guessed."""
     prefix = max(signature.find(each) + len(each) for each in ("v1=", "v1,", "sha256=") if each in signature)
     for length in range(prefix + 8, len(signature) + 1):
         assert read(f"got {signature[:length]}".encode()).snippet == f"got {signature[:prefix]}***".encode()

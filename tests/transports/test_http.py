@@ -1,4 +1,4 @@
-"""What an endpoint receives: the exact payload, and every header of the contract exactly once."""
+"""An HTTP endpoint receives the exact payload, and each documented header exactly once."""
 
 import base64
 import hashlib
@@ -15,7 +15,8 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest
 from relay.domain.endpoints.config import Destination, SignatureProfile
 from relay.domain.endpoints.signing import InvalidSecret
-from relay.transports.http import build, display_url, prepare
+from relay.transports.http.redaction import display_url
+from relay.transports.http.request import build, prepare
 from tests.transports.samples import AT, BODY, CLAIMED, DESTINATION, ENTROPY
 
 TRACEPARENT = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -84,7 +85,7 @@ def test_a_rotation_signs_with_both_secrets_only_while_the_claim_says_so() -> No
 
 
 def test_a_claim_of_before_a_rotation_that_is_known_by_now_is_signed_with_both_secrets() -> None:
-    """It cannot know of the previous secret, which is the only one that its receiver may have."""
+    """The claim predates the rotation, and the receiver may have only the previous secret."""
     rotated = replace(DESTINATION, revision=CLAIMED.endpoint_revision + 1)
     both = _headers(CLAIMED._replace(sign_with_previous=True))["Relay-Signature"]
     assert _headers(CLAIMED, rotated)["Relay-Signature"] == both

@@ -1,4 +1,4 @@
-"""Claims about the text of chat messages: exact, within the limit, cut where no reader sees a wound."""
+"""Chat message text is faithful to the payload, fits the platform's limit, and is truncated between characters."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from relay.domain.endpoints.config import Destination
-from relay.transports.chat_text import MARK, Unit, fitted, readable, width
+from relay.transports.chat.text import MARK, Unit, fitted, readable, width
 from tests.transports.chats import DISCORD, TELEGRAM, event, message, shown
 
 ROCKET = "\U0001f680"
@@ -59,7 +59,6 @@ def test_a_telegram_text_is_cut_in_utf16_units_between_characters_and_marked(tex
 @pytest.mark.parametrize("room", range(1, 12))
 @pytest.mark.parametrize("cluster", CLUSTERS)
 def test_a_cut_does_not_part_what_looks_like_one_character(cluster: str, room: int) -> None:
-    """A family emoji across the boundary."""
     text = ("x" + cluster) * 4
     cut = fitted(text, room + 1, Unit.CODE_POINTS).removesuffix(MARK)
     whole = [("x" + cluster) * times + end for times in range(5) for end in ("", "x")]
@@ -84,7 +83,7 @@ def test_any_payload_gives_a_valid_message_within_the_limit(
     for kind in ("application/json", "text/plain", ""):
         text = shown(destination, event(payload, kind))
         assert text.startswith("invoice.paid\n")
-        assert text.encode()  # no lone surrogate
+        assert text.encode()  # Encoding fails on a lone surrogate.
         assert width(text, unit) <= limit
         assert not any(ord(character) < 32 and character not in "\n\t" for character in text)
 
@@ -94,7 +93,7 @@ def test_any_payload_gives_a_valid_message_within_the_limit(
     "payload", [rb'{"s":"x\ud83d"}', rb'{"\ud800":1}', rb'{"s":"\udc00\ud800"}', b'{"s":"\xed\xa0\x80"}']
 )
 def test_half_a_surrogate_pair_is_shown_as_it_was_written(destination: Destination, payload: bytes) -> None:
-    """An escape stands there as an escape; bytes that are no text are told of."""
+    """An escape sequence is shown as is, and invalid UTF-8 is replaced with a note."""
     text = shown(destination, event(payload, "application/json"))
     assert text.encode()
     escapes = [part for part in payload.decode("latin-1").split('"') if part.startswith(("\\u", "x\\u"))]
@@ -106,7 +105,6 @@ def test_half_a_surrogate_pair_is_shown_as_it_was_written(destination: Destinati
 def test_a_push_of_megabytes_is_a_message_that_says_it_goes_on(
     destination: Destination, limit: int, unit: Unit
 ) -> None:
-    """The text is cut between characters and marked, where HTTP has all of it."""
     payload = json.dumps({"commits": [{"message": f"\u00c4nderung {n} \u20ac" * 100} for n in range(2000)]})
     text = shown(destination, event(payload, "application/json"))
     assert MARK in text[-20:]

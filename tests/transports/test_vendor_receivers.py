@@ -1,6 +1,6 @@
-"""The vendors' own libraries accept what Relay sends, as it is sent, and nothing else.
+"""The vendors' libraries accept Relay's signed requests and reject altered ones.
 
-The requests come out of `build`, so that the headers of a profile and Relay's own are checked side by side.
+The requests come from `build`, so each profile's headers are checked together with Relay's own.
 """
 
 import hashlib
@@ -17,7 +17,7 @@ import svix.webhooks
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Destination, SignatureProfile
 from relay.domain.endpoints.signing import new_secret
-from relay.transports.http import build, prepare
+from relay.transports.http.request import build, prepare
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY
 
 Receiver = Callable[[str, dict[str, str], bytes], None]
@@ -31,28 +31,28 @@ BODIES = [
 
 
 def standard_webhooks(secret: str, headers: dict[str, str], body: bytes) -> None:
-    """The reference library of Standard Webhooks."""
+    """Verify with the Standard Webhooks reference library."""
     standardwebhooks.Webhook(secret).verify(body, headers)
 
 
 def svix_library(secret: str, headers: dict[str, str], body: bytes) -> None:
-    """Svix's library, which takes the standard's headers too."""
+    """Verify with Svix's library, which also accepts the standard's headers."""
     svix.webhooks.Webhook(secret).verify(body, headers)
 
 
 def stripe_library(secret: str, headers: dict[str, str], body: bytes) -> None:
-    """Stripe's library, with its own tolerance of 300 seconds."""
+    """Verify with Stripe's library and its default tolerance of 300 seconds."""
     stripe.WebhookSignature.verify_header(body, headers["Stripe-Signature"], secret, tolerance=300)
 
 
 def stripe_library_on_relays_own_headers(secret: str, headers: dict[str, str], body: bytes) -> None:
-    """Relay's own profile is Stripe's computation under other names, so Stripe's library can stand in."""
+    """Verify Relay's profile with Stripe's library: only the header names differ."""
     header = f"t={headers['Relay-Timestamp']},{headers['Relay-Signature']}"
     stripe.WebhookSignature.verify_header(body, header, secret, tolerance=300)
 
 
 def githubs_documented_check(secret: str, headers: dict[str, str], body: bytes) -> None:
-    """The check that GitHub's documentation gives receivers."""
+    """Verify as GitHub's documentation describes."""
     expected = "sha256=" + hmac.new(secret.encode(), body, hashlib.sha256).hexdigest()
     if not hmac.compare_digest(expected, headers["X-Hub-Signature-256"]):
         raise ValueError("Request signatures didn't match!")
