@@ -194,10 +194,8 @@ def _document(response: httpx.Response) -> Any:  # noqa: ANN401 - the result is 
     except ValueError as fault:
         kind = response.headers.get("content-type", "no content type")
         raise CommandFailed(
-            (
-                f"{response.request.url} returned {response.status_code} with {kind} instead of JSON. Check that "
-                "RELAY_URL points to Relay."
-            )
+            f"{response.request.url} returned {response.status_code} with {kind} instead of JSON. Check that "
+            "RELAY_URL points to Relay."
         ) from fault
 
 

@@ -56,10 +56,8 @@ def _one(relay: Client, delivery: dict[str, Any], streams: Streams) -> None:
         streams.document(delivery)
     else:
         streams.line(
-            (
-                f"Re-driven as generation {delivery['generation']}. Follow it with: relay receipt "
-                f"{delivery['receipt_id']} --watch"
-            )
+            f"Re-driven as generation {delivery['generation']}. Follow it with: relay receipt "
+            f"{delivery['receipt_id']} --watch"
         )
 
 

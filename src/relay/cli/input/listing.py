@@ -52,7 +52,7 @@ def listed(
     found = list(islice(relay.pages(path, query, size=limit + 1), limit + 1))
     if len(found) > limit:
         streams.note(
-            (f"Showing the first {limit} {'result' if limit == 1 else 'results'}. Use --limit or --all to see more.")
+            f"Showing the first {limit} {'result' if limit == 1 else 'results'}. Use --limit or --all to see more."
         )
     return found[:limit]
 

@@ -46,10 +46,7 @@ def _add(streams: Streams) -> None:
     settings = read_settings()
     if settings.database_url is not None or settings.secret_keys is not None:
         raise click.UsageError(
-            (
-                "Cannot use --add when DATABASE_URL or RELAY_SECRET_KEYS is set. Add the key to RELAY_SECRET_KEYS "
-                "instead."
-            )
+            "Cannot use --add when DATABASE_URL or RELAY_SECRET_KEYS is set. Add the key to RELAY_SECRET_KEYS instead."
         )
     folder = settings.data_dir.expanduser().absolute()
     try:
