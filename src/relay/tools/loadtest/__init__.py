@@ -1,6 +1,5 @@
-"""How fast Relay is, and where the time goes.
+"""Load tests that measure Relay's throughput, latency and resource use.
 
-Owns the sink that deliveries are sent to while something is measured, and what measures. The receiver for tests of
-behaviour is the testkit's; here only speed counts. Invariant: what stands beside the measured system costs so little,
-and says how much, that it cannot be mistaken for it.
+Deliveries go to a minimal sink; use the testkit's receiver for behavior tests. The sink and the load generator are
+cheap and report their own CPU time, so their cost is not attributed to Relay.
 """

@@ -1,6 +1,6 @@
-"""Posts with a credential: the source made for a measurement, and the headers that prove each post is its own.
+"""Create a source for a load test and authenticate requests as that source.
 
-Owns how a load authenticates. Invariant: no two signed posts are alike, since a gateway takes the second for a replay.
+Every signed request is unique, because the gateway would reject a duplicate as a replay.
 """
 
 from __future__ import annotations
@@ -20,16 +20,16 @@ from relay.domain.endpoints.signing import Headers, Signer, prepare
 from relay.tools.loadtest import backlog
 
 SOURCE = "bench"
-SECRET = "RELAY_LOADTEST_SECRET"  # noqa: S105 - the variable's name
-"""Where the generator's process finds the source's secret: other users can read arguments, but not that."""
+SECRET = "RELAY_LOADTEST_SECRET"  # noqa: S105 - the name of a variable, not a secret
+"""The variable that passes the source's secret to the generator. Arguments would be visible to other users."""
 
 _TIMEOUT_SECONDS = 10.0
 
 
 def make_source(url: str, proof: Proof) -> str:
-    """End anonymous access at the gateway of this base url, and make a source with that proof; answers its secret.
+    """Create an admin key, which disables anonymous access, then create a source and return its secret.
 
-    Raises `RuntimeError` if the gateway refuses.
+    Raise `RuntimeError` if the gateway rejects either request.
     """
     admin = _post(f"{url}/v1/keys", {"name": "bench-admin", "scopes": ["admin"]}, {})["secret"]
     made = _post(f"{url}/v1/sources", {"name": SOURCE, "auth": [proof]}, {"Authorization": f"Bearer {admin}"})
@@ -38,18 +38,18 @@ def make_source(url: str, proof: Proof) -> str:
 
 def _post(url: str, document: Mapping[str, Any], headers: Mapping[str, str]) -> dict[str, Any]:
     body = json.dumps(document).encode()
-    request = urllib.request.Request(url, body, {"Content-Type": "application/json", **headers})  # noqa: S310 - our own address
+    request = urllib.request.Request(url, body, {"Content-Type": "application/json", **headers})  # noqa: S310 - our own gateway
     try:
-        with urllib.request.urlopen(request, timeout=_TIMEOUT_SECONDS) as response:  # noqa: S310 - our own address
+        with urllib.request.urlopen(request, timeout=_TIMEOUT_SECONDS) as response:  # noqa: S310 - our own gateway
             answer: dict[str, Any] = json.load(response)
     except OSError as fault:
-        raise RuntimeError(f"the gateway made no credential: {fault}") from fault
+        raise RuntimeError(f"could not create a credential: {fault}") from fault
     return answer
 
 
 @dataclass(frozen=True, slots=True)
 class Prover:
-    """Makes a post's headers and body from the plain body; `secret` is None where nothing is to be proved."""
+    """A builder of authenticated requests. `secret` is None for anonymous requests."""
 
     proof: Proof | None
     secret: Secret | None
@@ -57,11 +57,11 @@ class Prover:
 
     @property
     def is_alike(self) -> bool:
-        """Whether all posts of one body are the same, so that one can be made ahead."""
+        """Return whether requests with the same body are identical, so that they can be built in advance."""
         return self.signer is None
 
     def post(self, body: bytes, place: int) -> tuple[Headers, bytes]:
-        """Headers and body of the post in this place."""
+        """Return the headers and body of the request at this index."""
         if self.secret is None:
             return (), body
         if self.signer is None:
@@ -72,7 +72,7 @@ class Prover:
 
 
 def prover(proof: Proof | None) -> Prover:
-    """What proves posts in this way, with the secret of the environment. Raises `KeyError` where that is missing."""
+    """Build an authenticator with the secret from the environment. Raise `KeyError` if it is not set."""
     if proof is None:
         return Prover(None, None, None)
     secret = Secret(os.environ[SECRET])

@@ -1,7 +1,4 @@
-"""A backlog to drain: endpoints, and events appended the way the gateway appends them.
-
-Owns the shape of the synthetic events. Invariant: the rows are those that posts over HTTP would have made.
-"""
+"""Create endpoints and a backlog of synthetic events, with the same rows that the gateway would write."""
 
 from __future__ import annotations
 
@@ -32,7 +29,7 @@ BURIED = 5_000
 
 @dataclass(frozen=True, slots=True)
 class Shape:
-    """How many events of how many payload bytes, spread over how many endpoints in turn (`fan_out` deliveries each)."""
+    """The size of a backlog. Each event goes to `fan_out` endpoints, chosen round-robin."""
 
     events: int
     endpoints: int
@@ -41,29 +38,29 @@ class Shape:
 
     @property
     def deliveries(self) -> int:
-        """How many are owed."""
+        """Return the total number of deliveries."""
         return self.events * self.fan_out
 
 
 def event_type(place: int) -> str:
-    """The type of events that are for one endpoint alone, the one in this place."""
+    """Return the event type that only the endpoint group at this index subscribes to."""
     return f"{EVENT_TYPE}.{place}"
 
 
 def payload(size: int, event_type: str = EVENT_TYPE) -> bytes:
-    """A JSON event of exactly `size` bytes (at least 40)."""
+    """Return a JSON event of exactly `size` bytes, which must be at least 40."""
     head = b'{"type":"' + event_type.encode() + b'","data":"'
     return head + b"x" * (size - len(head) - 2) + b'"}'
 
 
 def numbered(body: bytes, number: int) -> bytes:
-    """The same event, as long as before, unlike that of each other number below 10⁸."""
+    """Return a body of the same length that is unique for each number below 10⁸."""
     end = b'%08d"}' % number
     return body[: -len(end)] + end
 
 
 def new_id() -> UUID:
-    """An id of now."""
+    """Return a new UUIDv7."""
     return ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
 
 
@@ -76,7 +73,10 @@ async def add_endpoints(
     max_in_flight: int,
     of_a_type: int | None = None,
 ) -> list[UUID]:
-    """Create an endpoint per url without any limit but `max_in_flight`, for all events or so many for each type."""
+    """Create one endpoint per URL, limited only by `max_in_flight`.
+
+    With `endpoints_per_type`, each group of that size subscribes to its own event type. Otherwise all share one type.
+    """
     store = Endpoints(database, vault)
     made = []
     for place, url in enumerate(urls):
@@ -94,7 +94,7 @@ async def add_endpoints(
 
 
 async def remove_endpoints(database: Database, vault: Vault) -> None:
-    """Remove every endpoint there is and what it is owed, so that nothing else is routed or claimed."""
+    """Remove all endpoints and dead-letter their backlog, so that nothing else is routed or claimed."""
     store = Endpoints(database, vault)
     while found := await store.list(TENANT, limit=100):
         for endpoint in found:
@@ -104,7 +104,7 @@ async def remove_endpoints(database: Database, vault: Vault) -> None:
 
 
 async def fill(database: Database, vault: Vault, endpoints: Sequence[UUID], shape: Shape) -> None:
-    """Append the events, each owed to the next endpoints in turn."""
+    """Append the events, assigning endpoints round-robin."""
     snapshot = await Endpoints(database, vault).snapshot()
     journal = Journal(database, key_retention_seconds=86_400)
     body = payload(shape.payload_bytes)

@@ -1,6 +1,6 @@
-"""What a measurement runs on: servers of its own with durable defaults, a key, and Relay's processes.
+"""A temporary Relay deployment for load tests: database servers with durable defaults, a key, and Relay's processes.
 
-Owns the temporary folder and everything started in it. Invariant: nothing of it is left after the block.
+Its directory and everything started in it are removed when the block exits.
 """
 
 from __future__ import annotations
@@ -26,20 +26,20 @@ from relay.tools.loadtest.processes import Child, child
 Tell = Callable[[str], None]
 
 NOWHERE = "http://127.0.0.1:1/none"
-"""The url of endpoints that nothing is to be sent to."""
+"""The URL of endpoints that never receive a request."""
 
 IN_FLIGHT = 256
-"""Requests under way per endpoint and dispatcher: as many as Relay allows."""
+"""The highest `max_in_flight` that Relay allows, per endpoint and dispatcher."""
 
 DEFAULT_IN_FLIGHT = 32
-"""The same for an endpoint that nobody set up for a measurement."""
+"""The `max_in_flight` of an endpoint with default settings."""
 
 
 class Installation:
-    """A database to measure on; use `installation` to make one.
+    """A database to run load tests against. Create one with `bench_environment`.
 
-    Processes started on it have `settings` beside those that every measurement needs; endpoints made on it may have
-    `in_flight` requests under way.
+    `settings` adds environment variables to the processes that it starts. `in_flight` is the `max_in_flight` of the
+    endpoints that it creates.
     """
 
     def __init__(self, servers: EmbeddedReplicas, dsn: str, folder: Path, tell: Tell) -> None:
@@ -54,15 +54,15 @@ class Installation:
 
     @property
     def superuser_dsn(self) -> str:
-        """The address of its first server for the superuser, for what no Relay may do."""
+        """Return the superuser DSN of the first server, for operations that Relay's role cannot perform."""
         return self._servers.superuser_dsn("r1")
 
     def postgres_seconds(self) -> float:
-        """What processor time all its servers have taken so far."""
+        """Return the CPU time that the database servers have used so far."""
         return sum(tree_seconds(pid) for pid in self._servers.pids)
 
     async def spent(self, **parties: Child) -> Spent:
-        """The clocks of now: of these processes with their children, of the servers, and of the whole machine."""
+        """Sample the resource usage of these process trees, the database and the whole machine."""
         database = await self.looking()
         try:
             return await self.spent_by(
@@ -72,18 +72,18 @@ class Installation:
             await database.close()
 
     async def spent_by(self, cpu: Mapping[str, float], health: Health) -> Spent:
-        """The clocks of now, those of other parties given."""
+        """Sample the resource usage of the database and machine, and add the given CPU times."""
         log = await health.log()
         servers = {POSTGRES: self.postgres_seconds(), MACHINE: machine_seconds()}
         return Spent(time.monotonic(), {**cpu, **servers}, log)
 
     async def looking(self) -> Database:
-        """A connection to look with, for whoever closes it."""
+        """Open a single connection, which the caller must close."""
         return await Database.connect(self.dsn, name="relay-bench", size=1)
 
     @contextlib.contextmanager
     def dispatcher(self, workers: int, *, quorum: int = 1) -> Iterator[Child]:
-        """Dispatcher processes inside the block."""
+        """Run dispatcher processes for the duration of the block."""
         log = self.folder / "dispatcher.log"
         environ = self._environ(RELAY_METRICS_BIND="127.0.0.1:0", RELAY_JOURNAL_QUORUM=str(quorum))
         with child("relay", "dispatcher", "--workers", str(workers), environ=environ, log=log) as running:
@@ -91,18 +91,18 @@ class Installation:
 
     @contextlib.contextmanager
     def gateway(self, bind: str, workers: int, *, quorum: int = 1) -> Iterator[Child]:
-        """Gateway processes inside the block."""
+        """Run gateway processes for the duration of the block."""
         log = self.folder / "gateway.log"
         environ = self._environ(RELAY_BIND=bind, RELAY_JOURNAL_QUORUM=str(quorum))
         with child("relay", "gateway", "--workers", str(workers), environ=environ, log=log) as running:
             yield running
 
     async def subscribe(self, urls: Sequence[str], *, of_a_type: int | None = None) -> None:
-        """Leave endpoints of these urls as the only ones, for all events or so many for each type."""
+        """Replace all endpoints with one per URL, optionally in groups that each have their own event type."""
         await self._prepare(urls, None, of_a_type=of_a_type)
 
     async def owe(self, urls: Sequence[str], events: int, payload_bytes: int) -> None:
-        """Add endpoints of these urls, and so many events owed to each; posts do not go to them."""
+        """Add one endpoint per URL, each with a backlog of `events`. The generated load does not go to them."""
         database = await Database.connect(self.dsn, name="relay-bench", size=2)
         try:
             added = await backlog.add_endpoints(
@@ -114,11 +114,11 @@ class Installation:
             await database.close()
 
     async def fill(self, url: str, shape: Shape) -> None:
-        """The same, with a backlog of events owed to them."""
+        """Replace all endpoints and give the new ones a backlog."""
         await self._prepare([url] * shape.endpoints, shape)
 
     async def owed(self) -> int:
-        """How many deliveries are pending or in flight."""
+        """Return the number of deliveries that are pending or in flight."""
         database = await self.looking()
         try:
             return await Health(database).owed()
@@ -126,7 +126,7 @@ class Installation:
             await database.close()
 
     async def version(self) -> str:
-        """The version of its server."""
+        """Return the PostgreSQL version."""
         database = await Database.connect(self.dsn, name="relay-bench", size=1)
         try:
             return (await Examination(database).server()).version
@@ -134,7 +134,7 @@ class Installation:
             await database.close()
 
     async def migrate(self) -> None:
-        """Give the database its tables, if it has none."""
+        """Run database migrations."""
         database = await self.looking()
         try:
             await migrate(database)
@@ -150,7 +150,7 @@ class Installation:
                 database, self._vault, urls, name="sink", max_in_flight=self.in_flight, of_a_type=of_a_type
             )
             if shape is not None:
-                self.tell(f"filling a backlog of {shape.events:,}")
+                self.tell(f"creating a backlog of {shape.events:,} events")
                 await backlog.fill(database, self._vault, endpoints, shape)
         finally:
             await database.close()
@@ -168,12 +168,12 @@ class Installation:
 
 @contextlib.contextmanager
 def installation(tell: Tell, *, servers: int = 1, quorum: int = 1) -> Iterator[Installation]:
-    """A fresh installation in a temporary folder, gone after the block. Raises `EmbeddedFault`.
+    """Start a temporary environment, and remove it after the block. Raise `EmbeddedFault` if it cannot start.
 
-    One server, or three of which `quorum` have a commit before it is confirmed.
+    With three servers, a commit is confirmed once `quorum` of them have it.
     """
     with contextlib.ExitStack() as stack:
-        with uninterrupted():  # or a folder could be there that nobody knows of yet
+        with uninterrupted():  # An interrupt here could otherwise leak the directory.
             folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="relay-bench-")))
         data = folder / "data"
         replicas = EmbeddedReplicas(data, servers, quorum=quorum)
@@ -181,13 +181,13 @@ def installation(tell: Tell, *, servers: int = 1, quorum: int = 1) -> Iterator[I
         replicas.start(tell)
         dsn = running_dsn(data)
         if dsn is None:
-            raise EmbeddedFault("the database of the measurement has died")
+            raise EmbeddedFault("the load test's database exited unexpectedly")
         yield Installation(replicas, dsn, folder, tell)
 
 
 @contextlib.contextmanager
 def uninterrupted() -> Iterator[None]:
-    """Have an interrupt wait for the end of the block, which must be short."""
+    """Delay SIGINT until the end of the block, which must be short."""
     signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     try:
         yield
@@ -196,6 +196,6 @@ def uninterrupted() -> Iterator[None]:
 
 
 def sink_url(sink: Child) -> str:
-    """Where a sink that has just started listens."""
+    """Read the URL of a sink that has just started."""
     address = sink.line()
     return f"http://{address['host']}:{address['port']}/sink"

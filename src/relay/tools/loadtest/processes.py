@@ -1,7 +1,4 @@
-"""Child processes of a measurement: started together, stopped whatever happens.
-
-Owns start, stop and the first line that a child prints. Invariant: no child outlives the block that started it.
-"""
+"""Start and stop a load test's child processes. No child outlives the block that started it."""
 
 from __future__ import annotations
 
@@ -21,26 +18,25 @@ STOP_SECONDS = 20.0
 
 @dataclass(slots=True)
 class Child:
-    """A running child; what it prints on standard output is read line by line as JSON."""
+    """A running child process that prints JSON lines on stdout."""
 
     process: subprocess.Popen[str]
 
     @property
     def pid(self) -> int:
-        """Its process number."""
         return self.process.pid
 
     def line(self) -> dict[str, Any]:
-        """The next line it prints. Raises `RuntimeError` if it ends instead."""
+        """Read the next JSON line. Raise `RuntimeError` if the process exits first."""
         assert self.process.stdout is not None, "children are started with a pipe"
         text = self.process.stdout.readline()
         if not text:
-            raise RuntimeError(f"a process of the measurement ended early, with status {self.process.wait()}")
+            raise RuntimeError(f"a load test process exited early with status {self.process.wait()}")
         document: dict[str, Any] = json.loads(text)
         return document
 
     def ask(self) -> dict[str, Any]:
-        """Send SIGUSR1 and read the line that answers it (the sink's counts)."""
+        """Send SIGUSR1 to a sink and return the counts that it prints."""
         self.process.send_signal(signal.SIGUSR1)
         return self.line()
 
@@ -49,7 +45,7 @@ class Child:
 def child(
     module: str, *arguments: str, environ: Mapping[str, str] | None = None, log: Path | None = None
 ) -> Iterator[Child]:
-    """Run `python -m module arguments` inside the block; its standard error goes to `log`, or to ours."""
+    """Run `python -m module arguments` for the duration of the block. Its stderr goes to `log`, or to ours."""
     with contextlib.ExitStack() as stack:
         errors = stack.enter_context(log.open("ab")) if log else None
         process = subprocess.Popen(

@@ -1,8 +1,4 @@
-"""What the receivers of a load do: how many of them fail, how often, and how.
-
-Owns the shares and what the sink is told of them. Invariant: without any share the sink is the plain one, which says
-200 to everything and costs next to nothing.
-"""
+"""Configure how a load test's receivers fail. By default, the sink returns 200 for every request."""
 
 from __future__ import annotations
 
@@ -11,7 +7,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class Share:
-    """A share (0 to 1) of all requests, and the seconds that go with what becomes of them."""
+    """A fraction of requests, from 0 to 1, and an associated delay in seconds."""
 
     share: float = 0.0
     seconds: float = 0.0
@@ -19,8 +15,11 @@ class Share:
 
 @dataclass(frozen=True, slots=True)
 class Receivers:
-    """Of all requests, `failing` get a 500, `throttled` a 429 that asks to wait so long, `slow` a 200 after so long; of
-    all endpoints, `dead` refuse connections. Chance has a seed, so that a run can be repeated."""
+    """The failure rates of the receivers.
+
+    `failing` requests get a 500, `throttled` requests a 429 with Retry-After, and `slow` requests a delayed 200. `dead`
+    is the fraction of endpoints that refuse connections. `seed` makes a run reproducible.
+    """
 
     failing: float = 0.0
     throttled: Share = Share()
@@ -29,20 +28,22 @@ class Receivers:
     seed: int = 0
 
     def __post_init__(self) -> None:
-        """Raises `ValueError` for shares that are none."""
+        """Raise `ValueError` if the fractions are out of range."""
         shares = (self.failing, self.throttled.share, self.slow.share)
         if min(shares) < 0 or sum(shares) > 1:
-            raise ValueError("of all requests so large a share cannot fail, be throttled or slow")
+            raise ValueError(
+                "The fractions of failing, throttled and slow requests must be non-negative and total at most 1"
+            )
         if not 0 <= self.dead < 1:
-            raise ValueError("at least one endpoint must live")
+            raise ValueError("At least one endpoint must be reachable")
 
     @property
     def answer_alike(self) -> bool:
-        """Whether every request gets a 200 at once."""
+        """Return whether every request gets an immediate 200."""
         return not (self.failing or self.throttled.share or self.slow.share)
 
     def arguments(self) -> tuple[str, ...]:
-        """What a sink that stands for them is started with."""
+        """Return the sink's command-line arguments for this behavior."""
         if self.answer_alike:
             return ()
         return (
@@ -52,15 +53,18 @@ class Receivers:
         )
 
     def is_dead(self, place: int) -> bool:
-        """Whether the endpoint in this place refuses connections: spread evenly, and never the first one."""
+        """Return whether the endpoint at this index is dead. Dead endpoints are spread evenly and exclude the first."""
         return int((place + 1) * self.dead) > int(place * self.dead)
 
     def told(self) -> str:
-        """The same for a person; nothing for those that only say 200."""
+        """Describe the failures, or return an empty string if there are none."""
         parts = [
             (self.failing, f"{self.failing:.1%} of requests get a 500"),
-            (self.throttled.share, f"{self.throttled.share:.1%} a 429 for {self.throttled.seconds:g} s"),
-            (self.slow.share, f"{self.slow.share:.1%} an answer after {self.slow.seconds:g} s"),
+            (
+                self.throttled.share,
+                f"{self.throttled.share:.1%} get a 429 with Retry-After {self.throttled.seconds:g} s",
+            ),
+            (self.slow.share, f"{self.slow.share:.1%} are delayed by {self.slow.seconds:g} s"),
             (self.dead, f"{self.dead:.1%} of endpoints refuse connections"),
         ]
         return ", ".join(text for share, text in parts if share)
@@ -70,8 +74,8 @@ ALL_WELL = Receivers()
 
 
 def read_share(text: str) -> Share:
-    """Read `SHARE:SECONDS`. Raises `ValueError`."""
+    """Parse `SHARE:SECONDS`. Raise `ValueError` if it is malformed."""
     share, colon, seconds = text.partition(":")
     if not colon:
-        raise ValueError(f"{text!r} is not of the form SHARE:SECONDS, as 0.05:2")
+        raise ValueError(f"{text!r} is not of the form SHARE:SECONDS, such as 0.05:2")
     return Share(float(share), float(seconds))

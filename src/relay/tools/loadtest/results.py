@@ -1,7 +1,4 @@
-"""Result files: written whole or not at all, and never over another one unless that is asked for.
-
-Owns the writing. Invariant: whoever finds the file finds all of it.
-"""
+"""Write result files atomically, so that readers never see a partial file."""
 
 from __future__ import annotations
 
@@ -12,7 +9,7 @@ from pathlib import Path
 
 
 def write_whole(path: Path, text: str, *, replace: bool = False) -> None:
-    """Write a file in one step. Raises `FileExistsError` for one that is not to be replaced, and `OSError`."""
+    """Write a file atomically. Raise `FileExistsError` if it exists and `replace` is false, or another `OSError`."""
     descriptor, name = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.parent)
     draft = Path(name)
     try:

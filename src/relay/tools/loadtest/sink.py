@@ -1,12 +1,11 @@
-"""A sink: an HTTP/1.1 server that says 200 to everything and costs next to nothing.
+"""A minimal HTTP/1.1 server that stands in for all endpoints during a load test.
 
-Owns the process that stands for all endpoints in a measurement. It keeps connections alive, answers pipelined
-requests in order, counts, and on request notes which delivery was answered with 200 when, and lets a share of the
-requests fail or wait. It leaves everything else to the testkit, whose modes cost four times as much.
-Invariant: one answer per complete request, in order, and none before the request is complete.
+It supports keep-alive and pipelining, and counts requests. By default it returns 200. Optionally, it records when each
+delivery succeeded, and fails or delays a fraction of requests. The testkit has more modes but uses four times the CPU.
+Each request gets exactly one response, in order, after the whole request has been read.
 
-Run as `python -m relay.tools.loadtest.sink --bind 127.0.0.1:0`. The first line of its output is
-`{"host", "port", "pid"}`; SIGUSR1 prints the counts so far, SIGTERM and SIGINT print the final ones and end it.
+Run it as `python -m relay.tools.loadtest.sink --bind 127.0.0.1:0`. Its first output line is `{"host", "port", "pid"}`.
+SIGUSR1 prints the current counts. SIGTERM and SIGINT print the final counts and stop it.
 """
 
 from __future__ import annotations
@@ -46,13 +45,14 @@ _ROW = struct.Struct("<36sd")
 
 @dataclass(slots=True)
 class Counts:
-    """What the sink has seen. `bytes_in` counts everything read, heads included; `malformed` requests got a 400. Of all
-    `requests`, `failed` got a 500, `throttled` a 429 and `cut` no answer, since the other side had gone; the others a
-    200, `slow` of them late.
+    """The sink's counters.
 
-    `unrecorded` requests had no delivery id, or no room was left for them. `cpu_seconds` is the process's user and
-    system time since it began to listen. `unix` and `monotonic` are the two clocks at one instant: recorded times
-    are of the second.
+    `bytes_in` includes headers. `malformed` requests got a 400. Among `requests`, `failed` got a 500, `throttled` got a
+    429, and `cut` got no response because the client disconnected. The rest got a 200, which was delayed for `slow`.
+
+    `unrecorded` requests had no delivery ID or exceeded the capacity. `cpu_seconds` is the user and system time since
+    the sink started listening. `unix` and `monotonic` are simultaneous readings of both clocks. Recorded times are
+    monotonic.
     """
 
     requests: int = 0
@@ -71,7 +71,7 @@ class Counts:
 
 
 class Record:
-    """Room for so many delivery ids and their times of arrival, taken before the measurement begins."""
+    """A preallocated log of delivery IDs and their arrival times."""
 
     def __init__(self, capacity: int) -> None:
         self._ids = bytearray(_ID_LENGTH * capacity)
@@ -80,7 +80,7 @@ class Record:
         self.count = 0
 
     def note(self, delivery_id: bytes, at: float) -> None:
-        """Note an arrival, `at` in seconds of the monotonic clock; nothing where it is no id or there is no room."""
+        """Record an arrival at the monotonic time `at`. Ignore it if the ID is invalid or the log is full."""
         position = self.count
         if len(delivery_id) == _ID_LENGTH and position < self._capacity:
             offset = position * _ID_LENGTH
@@ -89,7 +89,7 @@ class Record:
             self.count = position + 1
 
     def write(self, path: Path) -> None:
-        """Write the arrivals in order: 36 bytes of text for the id, 8 for the time as a little-endian double."""
+        """Write the arrivals in order, each as a 36-byte ID and a little-endian double."""
         with path.open("wb") as file:
             for position in range(self.count):
                 offset = position * _ID_LENGTH
@@ -97,12 +97,12 @@ class Record:
 
 
 def read_record(path: Path) -> Iterator[tuple[str, float]]:
-    """The arrivals that a sink wrote: delivery id and monotonic seconds. Raises `struct.error` for a torn file."""
+    """Read the delivery IDs and monotonic times that a sink wrote. Raise `struct.error` if the file is truncated."""
     return ((text.decode("latin-1"), at) for text, at in _ROW.iter_unpack(path.read_bytes()))
 
 
 class _Sink:
-    """What all connections share."""
+    """The state that all connections share."""
 
     def __init__(self, counts: Counts, record: Record | None, receivers: Receivers) -> None:
         self.counts = counts
@@ -116,16 +116,16 @@ class _Sink:
         return _Connection(self) if self.record is None else _RecordingConnection(self, self.record)
 
     def close(self) -> None:
-        """Cut every connection."""
+        """Abort all connections."""
         for connection in tuple(self.connections):
             connection.cut()
 
 
 class _Fate:
-    """What becomes of the next request: the bytes of its answer and the seconds until then."""
+    """A random choice of each request's response and delay."""
 
     def __init__(self, receivers: Receivers) -> None:
-        self._chance = random.Random(receivers.seed)  # noqa: S311 - a measurement's, to be repeated by its seed
+        self._chance = random.Random(receivers.seed)  # noqa: S311 - must be reproducible, not secure
         self._failing = receivers.failing
         self._throttled = self._failing + receivers.throttled.share
         self._slow = self._throttled + receivers.slow.share
@@ -142,7 +142,7 @@ class _Fate:
 
 
 class _Connection(asyncio.Protocol):
-    """One connection. It has no `on_header`: the parser then spares itself the headers altogether."""
+    """A connection. It does not define `on_header`, so the parser skips headers entirely."""
 
     def __init__(self, sink: _Sink) -> None:
         self._sink = sink
@@ -157,7 +157,7 @@ class _Connection(asyncio.Protocol):
         self._sink.connections.add(self)
         self._counts.connections += 1
 
-    def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - asyncio's signature
+    def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - required by asyncio
         self._sink.connections.discard(self)
         self._transport = None
 
@@ -185,7 +185,7 @@ class _Connection(asyncio.Protocol):
             transport.close()
 
     def pause_writing(self) -> None:
-        """The other side sends, but does not read: no more requests until it does."""
+        """Stop reading requests until the client reads its responses."""
         if self._transport is not None:
             self._transport.pause_reading()
 
@@ -198,7 +198,7 @@ class _Connection(asyncio.Protocol):
             self._transport.abort()
 
     def _refuse(self, transport: asyncio.Transport) -> None:
-        """Answer what was complete, then say 400; not where the trouble is only what follows a last request."""
+        """Respond to the complete requests, then send a 400 unless the invalid data follows the final request."""
         self._answer(transport)
         if not self._is_last:
             self._counts.malformed += 1
@@ -215,12 +215,12 @@ class _Connection(asyncio.Protocol):
 
 
 class _RecordingConnection(_Connection):
-    """A connection that also notes which delivery each request was."""
+    """A connection that also records each request's delivery ID."""
 
     def __init__(self, sink: _Sink, record: Record) -> None:
         self._record = record
         self._headers: dict[bytes, bytes] = {}
-        # The parser calls this for every header: a method of the dictionary itself spares a Python call each time.
+        # The parser calls this for every header. Using the dictionary's own method avoids a Python call.
         self.on_header = self._headers.__setitem__
         super().__init__(sink)
 
@@ -235,8 +235,7 @@ class _RecordingConnection(_Connection):
 
 
 class _MixedConnection(_RecordingConnection):
-    """A connection whose requests have fates; one that waits keeps those behind it waiting, since answers have an
-    order."""
+    """A connection that fails or delays some requests. A delayed response holds up the ones behind it."""
 
     def __init__(self, sink: _Sink, record: Record, fate: _Fate) -> None:
         self._fate = fate
@@ -288,12 +287,12 @@ class _MixedConnection(_RecordingConnection):
 
 
 def _in_any_case(headers: dict[bytes, bytes]) -> bytes:
-    """The delivery id of a client that writes the header's name in its own way; empty without one."""
+    """Find the delivery ID header case-insensitively. Return empty bytes if it is missing."""
     return next((value for name, value in headers.items() if name.lower() == _DELIVERY_ID.lower()), b"")
 
 
 async def run(bind: tuple[str, int], record_to: Path | None, capacity: int, receivers: Receivers = ALL_WELL) -> None:
-    """Serve until SIGTERM or SIGINT. Writes JSON lines to standard output, and the record to its file at the end."""
+    """Serve until SIGTERM or SIGINT, printing JSON lines to stdout. Write the arrival log on exit."""
     loop = asyncio.get_running_loop()
     stop = asyncio.Event()
     record = None if record_to is None else Record(capacity)
@@ -322,27 +321,30 @@ async def run(bind: tuple[str, int], record_to: Path | None, capacity: int, rece
 
 
 def main(arguments: list[str] | None = None) -> None:
-    """The command line; see the module's description."""
     parser = argparse.ArgumentParser(
         prog="python -m relay.tools.loadtest.sink",
-        description="An HTTP/1.1 server that says 200 to everything and costs next to nothing.",
+        description="A minimal HTTP/1.1 server that returns 200 for every request.",
         epilog="Example: python -m relay.tools.loadtest.sink --bind 127.0.0.1:0 --record arrivals.bin",
     )
     parser.add_argument("--bind", type=_bind, default="127.0.0.1:0", metavar="HOST:PORT")
-    parser.add_argument("--record", type=Path, metavar="FILE", help="note each delivery id and its time of arrival")
-    parser.add_argument("--capacity", type=int, default=1_000_000, metavar="N", help="room for so many of them")
-    parser.add_argument("--fail", type=float, default=0.0, metavar="SHARE", help="so many requests get a 500")
+    parser.add_argument("--record", type=Path, metavar="FILE", help="record each delivery ID and its arrival time")
+    parser.add_argument("--capacity", type=int, default=1_000_000, metavar="N", help="maximum arrivals to record")
+    parser.add_argument("--fail", type=float, default=0.0, metavar="SHARE", help="fraction of requests that get a 500")
     parser.add_argument(
         "--throttle",
         type=read_share,
         default=Share(),
         metavar="SHARE:SECONDS",
-        help="so many get a 429 to wait so long",
+        help="fraction of requests that get a 429, and their Retry-After",
     )
     parser.add_argument(
-        "--slow", type=read_share, default=Share(), metavar="SHARE:SECONDS", help="so many get their 200 so late"
+        "--slow",
+        type=read_share,
+        default=Share(),
+        metavar="SHARE:SECONDS",
+        help="fraction of requests that get a delayed 200, and the delay",
     )
-    parser.add_argument("--seed", type=int, default=0, help="what chance begins with")
+    parser.add_argument("--seed", type=int, default=0, help="random seed")
     options = parser.parse_args(arguments)
     receivers = Receivers(options.fail, options.throttle, options.slow, seed=options.seed)
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
@@ -352,7 +354,7 @@ def main(arguments: list[str] | None = None) -> None:
 def _bind(text: str) -> tuple[str, int]:
     host, _, port = text.rpartition(":")
     if not host or not port.isdecimal() or int(port) > 65535:
-        raise argparse.ArgumentTypeError("an address looks like 127.0.0.1:9100 or [::1]:9100")
+        raise argparse.ArgumentTypeError("expected an address such as 127.0.0.1:9100 or [::1]:9100")
     return host.strip("[]"), int(port)
 
 

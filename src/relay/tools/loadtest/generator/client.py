@@ -64,7 +64,7 @@ class Poster:
     def _ask(self) -> None:
         """Have one more connection made, if there may be one more."""
         if len(self._all) + len(self._dialling) < self._max_connections:
-            dialling = asyncio.create_task(self._dial(), name="dialling")
+            dialling = asyncio.create_task(self._dial(), name="connect")
             self._dialling.add(dialling)
             dialling.add_done_callback(self._dialling.discard)
 

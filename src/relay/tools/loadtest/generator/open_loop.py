@@ -1,9 +1,10 @@
-"""An open-loop load generator: posts leave at times that were fixed in advance.
+"""An open-loop load generator, which sends requests on a fixed schedule.
 
-Owns the posting and the counting. A closed loop waits for an answer before it asks again, so a stall hides itself by
-slowing the load down; here a stall shows, since the latency of a post counts from the time at which it was due. Run as
-`python -m relay.tools.loadtest.generator.open_loop --url … --rate …`; prints a line of JSON as each part of the posts has left, writes
-when each delivery was due to a file, and prints a last line with what came of them.
+A closed-loop generator waits for each response, so a stall reduces the load and hides itself (coordinated omission).
+Here, latency is measured from each request's scheduled time.
+
+Run it as `python -m relay.tools.loadtest.generator.open_loop --url … --rate …`. It prints JSON progress lines, writes
+each delivery's scheduled time to a file, and prints a final JSON line with the results.
 """
 
 from __future__ import annotations
@@ -37,11 +38,11 @@ TIMEOUT_SECONDS = 30.0
 ACCEPTED = "202"
 
 YOUNG_OBJECTS = 50_000
-"""How many objects are made before the collector of garbage looks at them: it is no part of what is measured."""
+"""A high garbage collection threshold keeps the generator's own pauses out of the measurement."""
 
 
 READY_BYTES = 64 * 1024 * 1024
-"""Posts are made ahead as long as their bodies take no more than this together."""
+"""Requests are built in advance if their bodies total at most this size."""
 
 
 class _Delivery(msgspec.Struct):
@@ -58,7 +59,7 @@ _ACCEPTED = msgspec.json.Decoder(_Accepted)
 
 @dataclass(frozen=True, slots=True)
 class Bodies:
-    """The events in turn: each type in turn, and all of them once in each size."""
+    """A repeating sequence of event bodies that covers every type in every size."""
 
     sizes: tuple[int, ...]
     types: int = 0
@@ -74,14 +75,18 @@ class Bodies:
 
     @property
     def fit(self) -> bool:
-        """Whether all of them may be kept."""
+        """Return whether all bodies are small enough to build in advance."""
         return sum(self.sizes) * max(1, self.types) <= READY_BYTES
 
 
 @dataclass(slots=True)
 class Posts:
-    """What came of the posts: how long each took from due to its 202; when each delivery's post was due; how many
-    deliveries are owed to dead endpoints; by how much the latest post left after it was due, in seconds."""
+    """The results of a load.
+
+    `latencies` are measured from the scheduled time to the 202. `due_at` is each delivery's scheduled time.
+    `undeliverable` counts deliveries to dead endpoints. `max_lag` is the longest delay in sending a request, in
+    seconds.
+    """
 
     answered: Histogram = field(default_factory=Histogram)
     due_at: dict[str, float] = field(default_factory=dict)
@@ -91,7 +96,7 @@ class Posts:
 
 
 class Generator:
-    """Posts one event after the other when it is due, whatever the answers; the bodies in turn."""
+    """A sender of events that follows a schedule regardless of responses."""
 
     def __init__(
         self,
@@ -114,7 +119,7 @@ class Generator:
         self._began = 0.0
 
     async def run(self, tell: Callable[[dict[str, float]], None], parts: int) -> Posts:
-        """Send every post and return when each has its answer, or its error; tell as each part of them has left."""
+        """Send all requests and wait for their results. Report progress `parts` times."""
         poster = Poster(self._url, self._landed, timeout_seconds=TIMEOUT_SECONDS)
         sweeping = asyncio.create_task(_sweep(poster))
         try:
@@ -174,7 +179,7 @@ class Generator:
 
 
 async def _sweep(poster: Poster) -> None:
-    """Give up, each second, what was not answered in time."""
+    """Periodically time out overdue requests."""
     while True:
         await asyncio.sleep(SWEEP_SECONDS)
         poster.sweep(time.monotonic())
@@ -187,26 +192,23 @@ def _print(document: Mapping[str, Any]) -> None:
 
 def _options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        prog="python -m relay.tools.loadtest.generator.open_loop", description="Posts when they are due."
+        prog="python -m relay.tools.loadtest.generator.open_loop", description="Send events on a fixed schedule."
     )
-    parser.add_argument("--url", required=True, help="where events are posted")
-    parser.add_argument("--rate", type=float, required=True, help="posts per second")
-    parser.add_argument("--number", type=int, required=True, help="posts in all")
-    parser.add_argument(
-        "--arrivals", type=Arrivals, default=Arrivals.CONSTANT, help="how they are spread over the time"
-    )
-    parser.add_argument("--seed", type=int, default=0, help="what chance begins with")
-    parser.add_argument("--payload-bytes", type=int, action="append", help="size of each; several: in turn")
-    parser.add_argument("--types", type=int, default=0, help="types of events, one after the other; 0: all of one")
-    parser.add_argument("--dead", type=float, default=0.0, help="share of the endpoints that refuse connections")
-    parser.add_argument("--parts", type=int, default=1, help="lines about progress")
-    parser.add_argument("--due-at", type=Path, required=True, help="file for when each delivery's post was due (JSON)")
-    parser.add_argument("--auth", type=Proof, help="how each post proves whose it is, by the environment's secret")
+    parser.add_argument("--url", required=True, help="URL to post events to")
+    parser.add_argument("--rate", type=float, required=True, help="requests per second")
+    parser.add_argument("--number", type=int, required=True, help="total number of requests")
+    parser.add_argument("--arrivals", type=Arrivals, default=Arrivals.CONSTANT, help="distribution of request times")
+    parser.add_argument("--seed", type=int, default=0, help="random seed")
+    parser.add_argument("--payload-bytes", type=int, action="append", help="payload size; repeat to alternate sizes")
+    parser.add_argument("--types", type=int, default=0, help="number of event types to cycle through; 0 for one type")
+    parser.add_argument("--dead", type=float, default=0.0, help="fraction of endpoints that refuse connections")
+    parser.add_argument("--parts", type=int, default=1, help="number of progress lines")
+    parser.add_argument("--due-at", type=Path, required=True, help="JSON file for each delivery's scheduled time")
+    parser.add_argument("--auth", type=Proof, help="authentication method; the secret comes from the environment")
     return parser.parse_args()
 
 
 def main() -> None:
-    """The command line; see the module's description."""
     options = _options()
     generator = Generator(
         options.url,
@@ -217,7 +219,7 @@ def main() -> None:
     )
     gc.freeze()
     gc.set_threshold(YOUNG_OBJECTS)
-    before = time.process_time()  # what a process takes to start is not the load's
+    before = time.process_time()  # Exclude startup from the reported CPU time.
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         posts = runner.run(generator.run(_print, options.parts))
     options.due_at.write_bytes(msgspec.json.encode(posts.due_at))

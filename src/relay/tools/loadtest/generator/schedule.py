@@ -1,6 +1,6 @@
-"""When posts are due: fixed before the first one leaves, so that nothing that happens can move them.
+"""Request times, computed in advance so that slow responses cannot shift them.
 
-Owns the arithmetic of arrival times. Invariant: the same rate, number, kind and seed give the same times.
+The same rate, count, distribution and seed always produce the same schedule.
 """
 
 from __future__ import annotations
@@ -12,21 +12,21 @@ from enum import StrEnum
 
 
 class Arrivals(StrEnum):
-    """How posts are spread over the time."""
+    """The distribution of request times."""
 
     CONSTANT = "constant"
     POISSON = "poisson"
 
 
 class Schedule:
-    """Seconds from the beginning at which each post is due, in order."""
+    """The time of each request, in seconds from the start."""
 
     def __init__(self, rate: float, number: int, arrivals: Arrivals = Arrivals.CONSTANT, seed: int = 0) -> None:
-        """So many posts at `rate` per second: at even distances, or each as long after the last as chance has it."""
+        """Schedule `number` requests at `rate` per second, evenly spaced or as a Poisson process."""
         if arrivals is Arrivals.CONSTANT:
             self._due = array("d", (place / rate for place in range(number)))
         else:
-            chance = random.Random(seed)  # noqa: S311 - arrivals of a measurement, to be repeated by their seed
+            chance = random.Random(seed)  # noqa: S311 - must be reproducible, not secure
             at, due = 0.0, array("d")
             for _ in range(number):
                 at += chance.expovariate(rate)
@@ -37,9 +37,9 @@ class Schedule:
         return len(self._due)
 
     def due(self, place: int) -> float:
-        """When the post in this place is due."""
+        """Return the scheduled time of the request at this index."""
         return self._due[place]
 
     def until(self, elapsed: float, sent: int) -> int:
-        """How many posts are due by now, given that the first `sent` of them were."""
+        """Return how many requests are due after `elapsed` seconds, given that the first `sent` already were."""
         return bisect_right(self._due, elapsed, sent)

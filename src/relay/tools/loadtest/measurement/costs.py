@@ -1,8 +1,7 @@
-"""A look at a load from beside it: what each party spends while posts come in and until all is delivered.
+"""Sample each component's resource usage while a steady load runs.
 
-Owns the samples and what is read from them. The load itself is `steady`'s, and knows nothing of this. Invariant: what
-is said of a load is the difference of two samples: the last one before its first post, and the first one after its last
-post with nothing owed.
+The cost of a load is the difference between the last sample before its first request and the first sample after its
+last request in which the backlog is empty.
 """
 
 from __future__ import annotations
@@ -25,12 +24,12 @@ PARTIES = {
     "sink": ("relay.tools.loadtest.sink",),
     LOAD: ("relay.tools.loadtest.generator.open_loop",),
 }
-"""How to tell the processes of a load, by their arguments."""
+"""The command-line arguments that identify each component's process."""
 
 
 @dataclass(frozen=True, slots=True)
 class Sample:
-    """What had been spent, what was owed, and whether posts came in."""
+    """Cumulative resource usage, the backlog size, and whether the generator was running."""
 
     spent: Spent
     owed: int
@@ -39,18 +38,18 @@ class Sample:
 
 @dataclass(slots=True)
 class Watch:
-    """The samples of a block; use `watching` to take them."""
+    """The samples collected by `record_usage`."""
 
     samples: list[Sample] = field(default_factory=list)
 
     def spent(self) -> Spent:
-        """From the last sample before posts came in to the first after them with nothing owed.
+        """Return the usage from just before the load started until its backlog was drained.
 
-        Raises `RuntimeError` if no posts were seen.
+        Raise `RuntimeError` if no sample saw the generator.
         """
         posting = [place for place, each in enumerate(self.samples) if each.posting]
         if not posting:
-            raise RuntimeError("no posts were seen: the load was too short to be watched")
+            raise RuntimeError("the load was too short to sample")
         after = self.samples[posting[-1] + 1 :]
         last = next((each for each in after if not each.owed), self.samples[-1])
         return last.spent.since(self.samples[max(posting[0] - 1, 0)].spent)
@@ -58,7 +57,7 @@ class Watch:
 
 @contextlib.asynccontextmanager
 async def watching(ground: Installation) -> AsyncIterator[Watch]:
-    """Take samples of the load that is put on this installation inside the block."""
+    """Sample resource usage for the duration of the block."""
     watch = Watch()
     await ground.migrate()
     database = await ground.looking()
@@ -77,7 +76,7 @@ async def _look(watch: Watch, ground: Installation, health: Health) -> None:
     seen = dict.fromkeys(PARTIES, 0.0)
     while True:
         now = {party: child_seconds(*arguments) for party, arguments in PARTIES.items()}
-        # of who has ended, what was seen last
+        # Keep the last value of a process that has exited.
         seen |= {party: seconds for party, seconds in now.items() if seconds is not None}
         spent = await ground.spent_by(seen, health)
         watch.samples.append(Sample(spent, await health.owed(), now[LOAD] is not None))

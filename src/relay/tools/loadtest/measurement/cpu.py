@@ -1,7 +1,6 @@
-"""What a measurement costs: processor time by process tree, read from /proc, and what the server wrote meanwhile.
+"""Measure CPU time per process tree from /proc, along with WAL usage. Linux only.
 
-Owns the arithmetic of before and after. Works on Linux, where `make bench` runs. Invariant: a tree's time includes
-children that have ended, as long as the tree's root has not.
+A tree's time includes children that have exited, as long as its root is still running.
 """
 
 from __future__ import annotations
@@ -17,19 +16,19 @@ _TICKS = os.sysconf("SC_CLK_TCK")
 
 POSTGRES = "postgres"
 MACHINE = "machine"
-"""The party that stands for everything that runs here, the kernel's own work included."""
+"""The component name for the whole machine, including the kernel."""
 
 
 @dataclass(frozen=True, slots=True)
 class Spent:
-    """Seconds on the clock, seconds of processor time by party, bytes of log and transactions that wrote."""
+    """Wall-clock seconds, CPU seconds per component, WAL bytes and write transactions."""
 
     seconds: float
     cpu: Mapping[str, float]
     log: Log
 
     def since(self, before: Spent) -> Spent:
-        """What was spent since then."""
+        """Return the usage since an earlier sample."""
         return Spent(
             self.seconds - before.seconds,
             {party: seconds - before.cpu[party] for party, seconds in self.cpu.items()},
@@ -37,7 +36,7 @@ class Spent:
         )
 
     def each(self, number: int) -> Cost:
-        """What one of so many cost."""
+        """Return the average cost of each of `number` items."""
         return Cost(
             {party: round(seconds / number * 1e6, 1) for party, seconds in self.cpu.items()},
             round(self.log.bytes / number, 1),
@@ -47,7 +46,7 @@ class Spent:
 
 @dataclass(frozen=True, slots=True)
 class Cost:
-    """Of one delivery: processor µs by party, bytes of PostgreSQL's log, and commits of what wrote something."""
+    """The cost of one delivery: CPU microseconds per component, WAL bytes and write commits."""
 
     us: Mapping[str, float]
     wal_bytes: float
@@ -55,23 +54,23 @@ class Cost:
 
 
 def machine_seconds() -> float:
-    """Seconds that this machine's cores have worked for anybody since it started."""
+    """Return the total CPU time that this machine has used since boot."""
     user, nice, system, _idle, _waiting, irq, softirq, *_ = _machine_ticks()
     return (user + nice + system + irq + softirq) / _TICKS
 
 
 def _machine_ticks() -> list[int]:
-    """The first line of /proc/stat, all cores together."""
+    """Return the counters for all cores from the first line of /proc/stat."""
     return [int(ticks) for ticks in Path("/proc/stat").read_text(encoding="ascii").split("\n", 1)[0].split()[1:]]
 
 
 def tree_seconds(root: int) -> float:
-    """User and system seconds of a process and all its descendants, ended ones included."""
+    """Return the user and system time of a process and its descendants, including those that have exited."""
     return sum(_seconds(pid) for pid in tree(root))
 
 
 def tree(root: int) -> set[int]:
-    """A process and all its descendants that there are now."""
+    """Return the PIDs of a process and its current descendants."""
     parents = dict(_parents())
     members = {root}
     grown = True
@@ -83,7 +82,9 @@ def tree(root: int) -> set[int]:
 
 
 def child_seconds(*arguments: str) -> float | None:
-    """The same of the children of this process that were started with these arguments in a row; None without one."""
+    """Return the CPU time of the child process trees started with these consecutive arguments, or None if there are
+    none.
+    """
     wanted = b"\0" + b"\0".join(each.encode() for each in arguments) + b"\0"
     ours = os.getpid()
     found = [pid for pid, parent in _parents() if parent == ours and wanted in _command_line(pid)]
@@ -109,12 +110,12 @@ def _parents() -> list[tuple[int, int]]:
 
 def _seconds(pid: int) -> float:
     fields = _fields(pid)
-    # utime, stime, and those of children that were waited for
+    # These fields are utime, stime, cutime and cstime.
     return sum(int(ticks) for ticks in fields[11:15]) / _TICKS if fields else 0.0
 
 
 def _fields(pid: int) -> list[str]:
-    """The fields of /proc/PID/stat after the name, the state first; empty for a process that is gone."""
+    """Return the fields of /proc/PID/stat that follow the name, or none if the process has exited."""
     try:
         return Path(f"/proc/{pid}/stat").read_text(encoding="ascii", errors="replace").rpartition(")")[2].split()
     except OSError:

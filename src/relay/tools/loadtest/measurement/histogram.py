@@ -1,9 +1,8 @@
-"""How long things took, as an HDR histogram: every time is kept to three digits, whatever its size.
+"""An HDR histogram of durations with three significant digits.
 
-Owns the buckets, the percentiles, and the text form (the compressed "V2" encoding that HdrHistogram defines for all its
-implementations), so that anybody's tools can plot the histograms of a result file, or add those of several runs. Why it
-is not the library of that name: docs/decisions/0026-the-load-generator.md. Invariant: a percentile is, to the
-microsecond, never below the time that it stands for, and at most a thousandth above.
+The text form is HdrHistogram's standard compressed V2 encoding, so other tools can plot or merge the histograms in a
+result file. docs/decisions/0026-the-load-generator.md explains why this does not use the HdrHistogram library. At
+microsecond resolution, a percentile is never below the true value and at most 0.1% above it.
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ from array import array
 from collections.abc import Iterable, Iterator
 
 PERCENTILES = {"p50": 0.5, "p90": 0.9, "p95": 0.95, "p99": 0.99, "p99.9": 0.999, "max": 1.0}
-"""What a report shows, as shares of what was recorded."""
+"""The quantiles shown in reports."""
 
 UNIT_SECONDS = 1e-6
 """Times are recorded in microseconds."""
@@ -24,11 +23,11 @@ UNIT_SECONDS = 1e-6
 LOWEST = 1
 HIGHEST = 3_600_000_000
 DIGITS = 3
-"""From a microsecond to an hour, to three digits."""
+"""The range is one microsecond to one hour, with three significant digits."""
 
 _HALF_BITS = 10
 _HALF = 1 << _HALF_BITS
-"""Places within a bucket, and twice as many in the first: enough for three digits."""
+"""Sub-buckets per bucket, which is enough for three digits. The first bucket has twice as many."""
 
 _COOKIE = 0x1C849313
 _COMPRESSED_COOKIE = 0x1C849314
@@ -37,11 +36,11 @@ _OUTER = struct.Struct(">II")
 
 
 class NotAHistogram(ValueError):
-    """A text that is no histogram of times in this module's units."""
+    """The text is not an encoded histogram with this module's range and precision."""
 
 
 class Histogram:
-    """Counts of times by their length."""
+    """A histogram of durations."""
 
     def __init__(self) -> None:
         self._counts = array("q", bytes(8 * (_index(HIGHEST) + 1)))
@@ -49,29 +48,29 @@ class Histogram:
 
     @classmethod
     def of(cls, seconds: Iterable[float]) -> Histogram:
-        """A histogram of these times."""
+        """Build a histogram from durations in seconds."""
         made = cls()
         for each in seconds:
             made.record(each)
         return made
 
     def record(self, seconds: float) -> None:
-        """Count a time; what is shorter than a microsecond counts as none, what is longer than an hour as an hour."""
+        """Record a duration, rounded to microseconds and capped at one hour."""
         self._counts[_index(min(max(round(seconds / UNIT_SECONDS), 0), HIGHEST))] += 1
         self.total += 1
 
     def add(self, other: Histogram) -> None:
-        """Count what the other one has counted, too."""
+        """Merge another histogram into this one."""
         for index, count in other.counted():
             self._counts[index] += count
         self.total += other.total
 
     def counted(self) -> Iterator[tuple[int, int]]:
-        """Places and counts of all buckets that have any, shortest times first."""
+        """Yield the index and count of each non-empty bucket, shortest durations first."""
         return ((index, count) for index, count in enumerate(self._counts) if count)
 
     def seconds_at(self, share: float) -> float:
-        """The time that so large a share of all took at most; 0 for none. `share` is from 0 to 1."""
+        """Return the duration at a quantile from 0 to 1, or 0 if the histogram is empty."""
         wanted, seen = max(math.ceil(share * self.total), 1), 0
         for index, count in self.counted():
             seen += count
@@ -80,11 +79,11 @@ class Histogram:
         return 0.0
 
     def percentiles(self) -> dict[str, float]:
-        """The times of `PERCENTILES`, in milliseconds; zeros for none."""
+        """Return `PERCENTILES` in milliseconds, or zeros if the histogram is empty."""
         return {name: round(self.seconds_at(share) * 1000, 3) for name, share in PERCENTILES.items()}
 
     def encode(self) -> str:
-        """The histogram in HdrHistogram's own form: base64 of a compressed V2 encoding, in microseconds."""
+        """Return the compressed V2 encoding in base64, with values in microseconds."""
         counts = b"".join(_written(self._counts))
         head = _HEAD.pack(_COOKIE, len(counts), 0, DIGITS, LOWEST, HIGHEST, 1.0)
         packed = zlib.compress(head + counts)
@@ -92,7 +91,7 @@ class Histogram:
 
     @classmethod
     def decode(cls, text: str) -> Histogram:
-        """Read what `encode` wrote. Raises `NotAHistogram`, also for one of another range or precision."""
+        """Parse the output of `encode`. Raise `InvalidHistogram` if it is malformed or has another range or precision."""
         try:
             outer = base64.b64decode(text, validate=True)
             cookie, length = _OUTER.unpack_from(outer)
@@ -100,12 +99,12 @@ class Histogram:
             inner = zlib.decompress(packed)
             head = _HEAD.unpack_from(inner)
         except (ValueError, struct.error, zlib.error) as fault:
-            raise NotAHistogram(f"no compressed histogram: {fault}") from fault
+            raise NotAHistogram(f"not a compressed histogram: {fault}") from fault
         counts = inner[_HEAD.size :]
         if (cookie, length) != (_COMPRESSED_COOKIE, len(packed)):
-            raise NotAHistogram("no compressed histogram of the second version")
+            raise NotAHistogram("not a compressed V2 histogram")
         if head != (_COOKIE, len(counts), 0, DIGITS, LOWEST, HIGHEST, 1.0):
-            raise NotAHistogram("a histogram of another range or precision")
+            raise NotAHistogram("the histogram has a different range or precision")
         made = cls()
         made._read(counts)
         return made
@@ -117,31 +116,31 @@ class Histogram:
                 index -= number
                 continue
             if index >= len(self._counts):
-                raise NotAHistogram("more counts than its range has room for")
+                raise NotAHistogram("the histogram has more counts than its range allows")
             self._counts[index] = number
             self.total += number
             index += 1
 
 
 def percentiles(seconds: Iterable[float]) -> dict[str, float]:
-    """The times of `PERCENTILES` of these, in milliseconds; zeros for none."""
+    """Return `PERCENTILES` of these durations in milliseconds, or zeros if there are none."""
     return Histogram.of(seconds).percentiles()
 
 
 def _index(value: int) -> int:
-    """The place of a value's count."""
+    """Return the index of a value's bucket."""
     bucket = max(0, value.bit_length() - _HALF_BITS - 1)
     return (bucket << _HALF_BITS) + (value >> bucket)
 
 
 def _longest(index: int) -> int:
-    """The largest value that is counted in this place."""
+    """Return the largest value in the bucket at this index."""
     bucket = max(0, (index >> _HALF_BITS) - 1)
     return ((index - (bucket << _HALF_BITS) + 1) << bucket) - 1
 
 
 def _written(counts: array[int]) -> Iterator[bytes]:
-    """Up to the last count that is one: each as a number, a row of zeros as the negative of its length."""
+    """Encode counts up to the last non-zero one. A run of zeros is encoded as its negated length."""
     zeros = 0
     for count in counts:
         if not count:
@@ -154,7 +153,7 @@ def _written(counts: array[int]) -> Iterator[bytes]:
 
 
 def _number(number: int) -> bytes:
-    """A signed number in as few bytes as it takes: zigzag, then seven bits a byte, the lowest first."""
+    """Encode a signed integer as a ZigZag LEB128 varint."""
     left = (number << 1) ^ (number >> 63)
     made = bytearray()
     while left > 0x7F:
@@ -173,4 +172,4 @@ def _numbers(written: bytes) -> Iterator[int]:
             yield (number >> 1) ^ -(number & 1)
             number = shift = 0
     if shift:
-        raise NotAHistogram("it ends within a number")
+        raise NotAHistogram("the histogram ends in the middle of a number")

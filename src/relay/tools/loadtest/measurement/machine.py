@@ -1,7 +1,4 @@
-"""What a measurement was made on, as far as it tells others what to expect.
-
-Owns what is said, and what is not: no name of a host, no path. Works on Linux.
-"""
+"""Describe the machine that a load test ran on, without hostnames or paths. Linux only."""
 
 from __future__ import annotations
 
@@ -13,13 +10,12 @@ from pathlib import Path
 from relay import __version__
 
 QUIET_LOAD = 0.25
-"""Per core: with more than that under way before a measurement, what it says of limits is worth little."""
+"""Load average per core above which the machine is too busy for a reliable measurement."""
 
 
 @dataclass(frozen=True, slots=True)
 class Machine:
-    """The machine, and the versions that ran on it. `busy` is how many processes, on average over the minute before,
-    wanted one of its cores."""
+    """Hardware and software versions. `busy` is the one-minute load average before the run."""
 
     cores: int
     processor: str
@@ -32,12 +28,12 @@ class Machine:
 
     @property
     def is_quiet(self) -> bool:
-        """Whether it had nothing else to do."""
+        """Return whether the machine was idle before the run."""
         return self.busy <= QUIET_LOAD * self.cores
 
 
 def this_machine(postgresql: str) -> Machine:
-    """This one, with the version of the server that the measurement uses."""
+    """Describe this machine, given the PostgreSQL version under test."""
     return Machine(
         cores=len(os.sched_getaffinity(0)),
         processor=_first("/proc/cpuinfo", "model name") or platform.machine(),
@@ -51,7 +47,7 @@ def this_machine(postgresql: str) -> Machine:
 
 
 def _first(path: str, name: str) -> str:
-    """The value of the first line `name: value` of a file; empty where there is none."""
+    """Return the value of a file's first `name: value` line, or an empty string."""
     try:
         lines = Path(path).read_text(encoding="utf-8", errors="replace").splitlines()
     except OSError:

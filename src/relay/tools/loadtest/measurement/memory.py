@@ -1,7 +1,7 @@
-"""How much memory process trees take, read from /proc, and whether it grows.
+"""Measure the memory of process trees from /proc, and whether it grows. Linux only.
 
-Owns the arithmetic. Memory that processes share is counted once, in parts (PSS): workers that were forked share much of
-theirs. Works on Linux. Invariant: a process that has ended counts as nothing, and stops no measurement.
+This uses proportional set size (PSS), because forked workers share much of their memory. A process that has exited
+counts as zero.
 """
 
 from __future__ import annotations
@@ -13,13 +13,15 @@ from pathlib import Path
 from relay.tools.loadtest.measurement.cpu import tree
 
 WARM_SHARE = 0.25
-"""The first part of a run fills caches and pools: growth is looked for behind it."""
+"""Growth is measured only after this fraction of the run, during which caches and pools fill."""
 
 
 @dataclass(frozen=True, slots=True)
 class Memory:
-    """MiB of a process tree: before the load, in the middle and at the end of it, at most, and by how much it grew per
-    minute behind the first quarter. `samples` are pairs of seconds since the first post and MiB."""
+    """A process tree's memory in MiB: before, halfway through and at the end of the load, and at its peak.
+
+    `slope_per_minute` is the growth after warm-up. `samples` are pairs of elapsed seconds and MiB.
+    """
 
     start: float
     middle: float
@@ -30,21 +32,21 @@ class Memory:
 
 
 def tree_mib(root: int) -> float:
-    """What a process and all its descendants take together, in MiB."""
+    """Return the memory of a process and its descendants in MiB."""
     return round(sum(_kib(pid) for pid in tree(root)) / 1024, 2)
 
 
 def judged(samples: Sequence[tuple[float, float]]) -> Memory:
-    """What samples say, the first of them taken before the load. Raises `ValueError` without any."""
+    """Summarize samples, the first of which precedes the load. Raise `ValueError` if there are none."""
     if not samples:
-        raise ValueError("memory was never looked at")
+        raise ValueError("there are no memory samples")
     sizes = [mib for _, mib in samples]
     warm = samples[round(len(samples) * WARM_SHARE) :]
     return Memory(sizes[0], sizes[len(sizes) // 2], sizes[-1], max(sizes), round(60 * slope(warm), 3), tuple(samples))
 
 
 def slope(points: Sequence[tuple[float, float]]) -> float:
-    """How much is added per unit, by least squares; 0 for fewer than two points that differ."""
+    """Return the least-squares slope, or 0 if there are fewer than two distinct x values."""
     number = len(points)
     if number < 2:
         return 0.0

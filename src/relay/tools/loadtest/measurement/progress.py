@@ -1,8 +1,7 @@
-"""A look at a load while it runs: how far it has come, what is owed, how much memory is taken.
+"""Sample progress, backlog and memory while a load runs.
 
-Owns the samples and the line about progress. Looks as each part of the posts has left, which the generator says, so it
-sees as much of a short load as of a long one. Invariant: looking costs the measured system a count of what is owed at
-each quarter, and nothing between.
+Sampling follows the generator's progress lines, so short and long loads are both covered. The system under test pays
+only for one backlog count per quarter of the load.
 """
 
 from __future__ import annotations
@@ -19,19 +18,21 @@ from relay.tools.loadtest.processes import Child
 
 QUARTERS = 4
 MOST_LOOKS = 240
-"""However long a load is, it is looked at so often at most."""
+"""Maximum number of samples per load."""
 
 LEVEL_SECONDS = 0.25
-"""So many seconds' worth of deliveries may be owed at any time: they are on their way."""
+"""A backlog of up to this many seconds of deliveries is considered in flight."""
 
 LEVEL_RATIO = 1.5
 
 
 @dataclass(frozen=True, slots=True)
 class Queue:
-    """What endpoints that live were owed as each quarter of the posts had left. `under_way` is how many deliveries are
-    on their way at any time. `unanswered` is how many posts had no answer then: a gateway that cannot keep up lets
-    them wait, and nothing of them is owed yet."""
+    """The backlog at the end of each quarter of the load.
+
+    `owed` is the backlog of reachable endpoints. `under_way` is the number of deliveries expected to be in flight at
+    any time. `unanswered` counts requests still waiting for the gateway, which are not yet part of the backlog.
+    """
 
     owed: tuple[int, ...]
     under_way: int
@@ -39,7 +40,7 @@ class Queue:
 
     @property
     def is_flat(self) -> bool:
-        """Whether about as much waits at the end as in the middle, or no more than what is on its way."""
+        """Return whether the final backlog is close to the halfway backlog, or within the expected in-flight count."""
         return all(
             waiting[-1] <= max(LEVEL_RATIO * waiting[1], self.under_way)
             for waiting in (self.owed, self.unanswered)
@@ -49,7 +50,7 @@ class Queue:
 
 @dataclass(slots=True)
 class Observer:
-    """Looks at one load of so many deliveries per second; `trees` are the processes whose memory counts, by name."""
+    """An observer of one load of `rate` deliveries per second. `trees` maps names to the PIDs to sample."""
 
     ground: Installation
     sink: Child
@@ -62,11 +63,11 @@ class Observer:
 
     @property
     def parts(self) -> int:
-        """In how many parts the posts are told of: about one a second, and quarters in any case."""
+        """Return the number of progress reports: about one per second, rounded up to a multiple of four."""
         return QUARTERS * math.ceil(min(self.seconds, MOST_LOOKS) / QUARTERS)
 
     async def until_done(self, posts: Child) -> dict[str, Any]:
-        """Look on until all posts have their answers; what the generator says then."""
+        """Take samples until all requests have completed, and return the generator's results."""
         await self._look_at_memory(0.0)
         part = 0
         while True:
@@ -77,7 +78,7 @@ class Observer:
             quarters = passed * QUARTERS // self.parts - part * QUARTERS // self.parts
             part = passed
             self._tell(line)
-            if quarters:  # several of them, where the generator itself was held up
+            if quarters:  # Several quarters can pass at once if the generator was delayed.
                 owed = max(0, await self.ground.owed() - int(line["undeliverable"]))
                 self.owed += [owed] * quarters
                 self.unanswered += [int(line["posted"] - line["answered"])] * quarters
@@ -92,17 +93,17 @@ class Observer:
         counts = self.sink.ask()
         arrived = counts["requests"] - counts["failed"] - counts["throttled"] - counts["cut"]
         self.ground.tell(
-            f"{line['elapsed']:.0f} s of {self.seconds:.0f}: posted {line['posted']:,.0f},"
-            f" answered {line['answered']:,.0f}, arrived {arrived:,}, owed {max(0, int(line['owed']) - arrived):,},"
-            f" posts at most {line['late'] * 1000:.1f} ms late"
+            f"{line['elapsed']:.0f} s of {self.seconds:.0f}: sent {line['posted']:,.0f}, responses "
+            f"{line['answered']:,.0f}, delivered {arrived:,}, backlog {max(0, int(line['owed']) - arrived):,}, "
+            f"max send lag {line['late'] * 1000:.1f} ms"
         )
 
     def queue(self) -> Queue | None:
-        """What was owed meanwhile; None where the posts ended before it could be told."""
+        """Return the backlog trend, or None if the load ended before all quarters were sampled."""
         if len(self.owed) < QUARTERS:
             return None
         return Queue(tuple(self.owed), round(self.rate * LEVEL_SECONDS), tuple(self.unanswered))
 
     def memory(self) -> dict[str, Memory]:
-        """What each tree of processes took."""
+        """Return the memory usage of each process tree."""
         return {name: judged(samples) for name, samples in self.samples.items()}

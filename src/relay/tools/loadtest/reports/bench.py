@@ -1,7 +1,6 @@
-"""What `make bench` says: a table of rates and costs, and how they stand to what is wanted.
+"""The report of `make bench`: rates, costs, and how they compare with the targets.
 
-Owns the report for people and for programs, and the wanted values. Invariant: a verdict is said to count on an idle
-machine with two cores only, and whether this one was that.
+The targets assume an idle two-core machine, and the report says when the machine was not one.
 """
 
 from __future__ import annotations
@@ -16,27 +15,27 @@ from relay.tools.loadtest.scenarios.bench import Floor, Report, Sustained
 
 WANTED_DRAIN = 8_500.0
 GOAL_DRAIN = 12_000.0
-"""Deliveries per second out of a backlog."""
+"""Deliveries per second when draining a backlog."""
 
 WANTED_US = 190.0
 GOAL_US = 130.0
-"""Processor time of dispatcher and PostgreSQL together, per delivery of a backlog."""
+"""Combined dispatcher and PostgreSQL CPU time per backlog delivery."""
 
 WANTED_RATE = 4_000.0
 GOAL_RATE = 5_000.0
-"""Events per second, one post each, accepted and delivered as they come."""
+"""Events per second, sent one per request, that are accepted and delivered without a growing backlog."""
 
 WANTED_P99_MS = 106.0
-"""From the moment at which a post was due until its event was at its endpoint, 99 of 100 times."""
+"""The p99 latency from a request's scheduled time to delivery."""
 
 CORES = 2
 _WIDTH = 34
-_COLUMNS = ("per second", "gateway", "dispatcher", "PostgreSQL", "sink", "load", "other", "log bytes", "commits")
+_COLUMNS = ("per second", "gateway", "dispatcher", "PostgreSQL", "sink", "load", "other", "WAL bytes", "commits")
 
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """One thing that is wanted: what was measured of it, and whether that is enough."""
+    """A performance target, its measured value, and whether it was met. `name` identifies it in the JSON output."""
 
     name: str
     measured: float
@@ -45,7 +44,7 @@ class Target:
 
 
 def targets(report: Report) -> list[Target]:
-    """What this run can judge."""
+    """Evaluate the targets that this run measured."""
     drain, processor = report.drain, report.drain.dispatcher_us + report.drain.postgres_us
     judged = [
         Target(
@@ -83,27 +82,27 @@ def _of_load(sustained: Sustained) -> Iterator[Target]:
 
 
 def is_quiet(report: Report) -> bool:
-    """Whether this was the machine that the wanted values are meant for, with nothing else to do."""
+    """Return whether the run used an idle machine with the number of cores that the targets assume."""
     return report.cores == CORES and report.busy <= QUIET_LOAD * report.cores
 
 
 def text(report: Report) -> str:
-    """The report for a person: rates, where the processor's time goes, and what is wanted."""
+    """Format the report as text."""
     shape, drain = report.plan.shape, report.drain
     title = (
         f"{shape.deliveries:,} deliveries of {shape.payload_bytes} bytes to {shape.endpoints} endpoint(s)"
         f" by {report.plan.workers} dispatcher process(es)"
     )
     busy = (
-        f"dispatcher + PostgreSQL: {drain.dispatcher_us + drain.postgres_us:.1f} µs a delivery of the backlog;"
-        f" while it was drained, {drain.rate * drain.machine_us / 1e6:.1f} of {report.cores} cores were busy"
+        f"dispatcher + PostgreSQL: {drain.dispatcher_us + drain.postgres_us:.1f} µs per backlog delivery; "
+        f"{drain.rate * drain.machine_us / 1e6:.1f} of {report.cores} cores were busy during the drain"
     )
     lines = [
         title,
-        f"{'processor time in µs per delivery':{_WIDTH}}" + "".join(f"{name:>12}" for name in _COLUMNS),
+        f"{'CPU time in µs per delivery':{_WIDTH}}" + "".join(f"{name:>12}" for name in _COLUMNS),
         *_table(report),
         busy,
-        f"ratio to the slower floor: {report.ratio:.2f}",
+        f"ratio to the slower baseline: {report.ratio:.2f}",
         f"drain: lost {drain.lost}, duplicates {drain.duplicates}",
         *(_load_lines(report.sustained) if report.sustained else ()),
         *_verdicts(report),
@@ -113,23 +112,23 @@ def text(report: Report) -> str:
 
 def _table(report: Report) -> Iterator[str]:
     client, queue, drain = report.client_floor, report.queue_floor, report.drain
-    yield _row("floor: bare client, no queue", client.rate, _parties(client) | {"sink": client.sink_us})
-    yield _row("floor: queue, no HTTP", queue.rate, _parties(queue) | {"postgres": queue.postgres_us}, queue)
+    yield _row("baseline: HTTP client only", client.rate, _parties(client) | {"sink": client.sink_us})
+    yield _row("baseline: queue only", queue.rate, _parties(queue) | {"postgres": queue.postgres_us}, queue)
     parties = {"dispatcher": drain.dispatcher_us, "postgres": drain.postgres_us, "sink": drain.sink_us}
     yield _row("drain: claim, sign, send, record", drain.rate, parties | {"machine": drain.machine_us}, drain)
     if report.sustained:
         steady, cost = report.sustained.steady, report.sustained.cost
-        name = f"events posted one by one for {steady.load.seconds:.0f} s"
+        name = f"steady load for {steady.load.seconds:.0f} s"
         yield _row(name, steady.load.rate, dict(cost.us), report.sustained.cost)
 
 
 def _parties(floor: Floor) -> dict[str, float]:
-    """Who worked for a floor: its client stands where the dispatcher does."""
+    """Return a baseline's CPU times, with its client in the dispatcher column."""
     return {"dispatcher": floor.client_us, "machine": floor.machine_us}
 
 
 def _row(name: str, rate: float, parties: dict[str, float], written: object = None) -> str:
-    """One line of the table; `written` has what the server wrote, where it was asked."""
+    """Format a table row. `wal_usage` provides the WAL bytes and commits, if they were measured."""
     other = parties.pop("machine") - sum(parties.values())
     shown = [parties.get(each) for each in ("gateway", "dispatcher", "postgres", "sink", "load")]
     cells = [f"{rate:12,.0f}", *(_cell(each, ".1f") for each in (*shown, max(other, 0.0)))]
@@ -144,24 +143,24 @@ def _cell(value: float | None, form: str) -> str:
 def _load_lines(sustained: Sustained) -> Iterator[str]:
     steady = sustained.steady
     answers = ", ".join(f"{number:,} x {answer}" for answer, number in sorted(steady.answers.items()))
-    yield f"posts: {answers}; lost {steady.lost}, duplicates {steady.duplicates}"
-    yield times_head("ms from due to")
-    yield times_row("answered (the 202)", steady.answered_ms)
-    yield times_row("arrived at its endpoint", steady.arrived_ms)
+    yield f"responses: {answers}; lost {steady.lost}, duplicates {steady.duplicates}"
+    yield times_head("ms from scheduled time to")
+    yield times_row("accepted (202)", steady.answered_ms)
+    yield times_row("delivered", steady.arrived_ms)
     if steady.queue:
         owed = ", ".join(f"{number:,}" for number in steady.queue.owed)
-        yield f"owed as each quarter of the posts had left: {owed}"
+        yield f"backlog after each quarter of the load: {owed}"
 
 
 def _verdicts(report: Report) -> Iterator[str]:
-    yield f"wanted (this counts on an idle machine with {CORES} cores only):"
+    yield f"targets (for an idle machine with {CORES} cores):"
     for each in targets(report):
-        yield f"  {each.name}: {each.measured:,g}, wanted {each.wanted}: {'met' if each.met else 'missed'}"
+        yield f"  {each.name}: {each.measured:,g}, target {each.wanted}: {'met' if each.met else 'missed'}"
     if not is_quiet(report):
-        yield f"  this machine was not that: load {report.busy:.1f} before, {report.cores} cores"
+        yield f"  this machine differs: load average {report.busy:.1f} before the run, {report.cores} cores"
 
 
 def as_json(report: Report) -> str:
-    """The report for a program."""
+    """Format the report as JSON."""
     judged = {"targets": [asdict(each) for each in targets(report)], "quiet": is_quiet(report)}
     return json.dumps({**asdict(report), **judged})

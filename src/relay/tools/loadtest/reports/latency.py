@@ -1,7 +1,4 @@
-"""Lines of times for a person.
-
-Owns the columns of all reports. Invariant: a row's numbers stand below the names that they belong to.
-"""
+"""Format the latency tables that all reports share."""
 
 from __future__ import annotations
 
@@ -13,10 +10,10 @@ ALL_SHOWN = ("p50", "p90", "p95", "p99", "p99.9", "max")
 
 
 def times_head(title: str, shown: Sequence[str] = SHOWN) -> str:
-    """The line above `times_row`s."""
+    """Format the header of a latency table."""
     return f"{title:{_TITLE}}" + "".join(f"{name:>10}" for name in shown)
 
 
 def times_row(title: str, times: Mapping[str, float], shown: Sequence[str] = SHOWN) -> str:
-    """One line of a table: percentiles in milliseconds."""
+    """Format a row of percentiles in milliseconds."""
     return f"{title:{_TITLE}}" + "".join(f"{times[name]:10.1f}" for name in shown)

@@ -1,7 +1,7 @@
-"""Plots as SVG: columns of a value, and times by percentile.
+"""Draw bar charts and percentile charts as SVG.
 
-Owns the drawing; what is drawn is `sweep_report`'s. The colours follow the reader's light or dark scheme, and a plot
-has a ground of its own, so that it can be read on any page. Invariant: the same values give the same bytes.
+Colors follow the reader's light or dark theme, and each chart has its own background so that it is readable on any
+page. The output is deterministic.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ WIDTH = 720
 LEFT, RIGHT, TOP, BOTTOM = 64, 24, 58, 46
 
 _STYLE = """
-  .ground { fill: #fcfcfb; }
+  .background { fill: #fcfcfb; }
   text { font: 13px system-ui, -apple-system, "Segoe UI", sans-serif; fill: #52514e; }
   .title { font-size: 15px; font-weight: 600; fill: #0b0b0b; }
   .value { fill: #0b0b0b; }
@@ -27,7 +27,7 @@ _STYLE = """
   .s0 { stroke: #2a5fa5; } .s1 { stroke: #1b7f6b; } .s2 { stroke: #b3541e; } .s3 { stroke: #7b4ea3; }
   .t0 { fill: #2a5fa5; } .t1 { fill: #1b7f6b; } .t2 { fill: #b3541e; } .t3 { fill: #7b4ea3; }
   @media (prefers-color-scheme: dark) {
-    .ground { fill: #1a1a19; }
+    .background { fill: #1a1a19; }
     text { fill: #c3c2b7; }
     .title, .value { fill: #ffffff; }
     .grid { stroke: #33332f; }
@@ -39,12 +39,12 @@ _STYLE = """
   }
 """
 SERIES = 4
-"""So many lines have a colour of their own."""
+"""The number of distinct line colors."""
 
 
 @dataclass(frozen=True, slots=True)
 class Column:
-    """A value with its name; the chosen ones stand out."""
+    """A labeled bar, optionally highlighted."""
 
     name: str
     value: float
@@ -53,14 +53,14 @@ class Column:
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """A named line through points; times are milliseconds, by the share (below 1) that took at most so long."""
+    """A labeled line. Each point is a quantile below 1 and a latency in milliseconds."""
 
     name: str
     points: tuple[tuple[float, float], ...]
 
 
 def columns(title: str, below: str, values: Sequence[Column], *, height: int = 280) -> str:
-    """Columns from zero, with their values above them; `below` says what the names are values of."""
+    """Draw a bar chart that starts at zero, with each value above its bar."""
     floor, room = height - BOTTOM, height - BOTTOM - TOP
     top = _round_up(max((each.value for each in values), default=1.0))
     pitch = (WIDTH - LEFT - RIGHT) / max(1, len(values))
@@ -82,8 +82,7 @@ def columns(title: str, below: str, values: Sequence[Column], *, height: int = 2
 
 
 def percentiles(title: str, below: str, lines: Sequence[Line], *, height: int = 320) -> str:
-    """Times by percentile, both on scales that give the rare and the long as much room as the usual. At most `SERIES`
-    lines; each is named where it ends."""
+    """Draw latency by percentile on logarithmic axes. Up to `MAX_SERIES` lines are drawn, each labeled at its end."""
     floor, room = height - BOTTOM, height - BOTTOM - TOP
     values = [value for line in lines for _, value in line.points] or [1.0]
     low, high = 10.0 ** math.floor(math.log10(min(values))), 10.0 ** math.ceil(math.log10(max(values) * 1.001))
@@ -116,12 +115,12 @@ def percentiles(title: str, below: str, lines: Sequence[Line], *, height: int = 
 
 
 def _nines(share: float) -> float:
-    """How far along the axis a share is: 0 for none, 1 for nine of ten, 2 for 99 of a hundred."""
+    """Return a quantile's position on the axis: 0 for 0, 1 for 0.9, 2 for 0.99."""
     return -math.log10(1 - share)
 
 
 def _round_up(value: float) -> float:
-    """The next value that can be divided in four and be read."""
+    """Round up to an axis maximum whose quarters are round numbers."""
     if value <= 0:
         return 1.0
     unit = 10.0 ** math.floor(math.log10(value))
@@ -129,7 +128,7 @@ def _round_up(value: float) -> float:
 
 
 def _ruled(values: Sequence[float], y: Callable[[float], float]) -> list[str]:
-    """Lines across, with what they stand for; the first one is the floor."""
+    """Draw labeled horizontal grid lines. The first one is the axis."""
     parts = []
     for place, value in enumerate(values):
         height, kind = f"{y(value):.1f}", "grid" if place else "axis"
@@ -148,6 +147,6 @@ def _svg(title: str, height: int, parts: Sequence[str]) -> str:
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" width="{WIDTH}" height="{height}"'
         f' role="img" aria-label="{escape(title)}">'
     )
-    ground = f'<rect class="ground" width="{WIDTH}" height="{height}" rx="6"/>'
+    ground = f'<rect class="background" width="{WIDTH}" height="{height}" rx="6"/>'
     inner = [f"<style>{_STYLE}</style>", ground, _text(LEFT - 44, 28, title, "title"), *parts]
     return "\n".join([head, *inner, "</svg>", ""])

@@ -1,6 +1,6 @@
-"""What came of a steady load: for a person, for a program, and as a result file.
+"""Format the results of a steady load as text, as JSON and as a result file.
 
-Owns the wording. Invariant: a result file has what it takes to run the same again, and to add up or plot its times.
+A result file has everything needed to repeat the run and to merge or plot its latencies.
 """
 
 from __future__ import annotations
@@ -17,23 +17,23 @@ FORM = "relay loadtest steady, 1"
 HISTOGRAMS = "HdrHistogram, compressed, second version, in base64; microseconds from 1 to 3600000000, three digits"
 
 SLOPE_SECONDS = 60
-"""A shorter run says nothing of how memory grows by the minute."""
+"""Shorter runs are too brief to report memory growth per minute."""
 
 
 def text(steady: Steady) -> str:
-    """The report for a person."""
+    """Format the report as text."""
     answers = ", ".join(f"{number:,} x {answer}" for answer, number in sorted(steady.answers.items()))
     costs = (
-        f"processor time per event: gateway {steady.gateway_us:.0f} µs, dispatcher {steady.dispatcher_us:.0f} µs,"
-        f" PostgreSQL {steady.postgres_us:.0f} µs; what posts: {steady.generator_us:.0f} µs"
+        f"CPU time per event: gateway {steady.gateway_us:.0f} µs, dispatcher {steady.dispatcher_us:.0f} µs, "
+        f"PostgreSQL {steady.postgres_us:.0f} µs; load generator: {steady.generator_us:.0f} µs"
     )
     lines = [
         f"{_told(steady.load)}: {answers}",
         *_receivers(steady),
-        times_head("ms from due to", ALL_SHOWN),
-        times_row("answered (the 202)", steady.answered_ms, ALL_SHOWN),
-        times_row("arrived at its endpoint", steady.arrived_ms, ALL_SHOWN),
-        f"the latest post left {steady.late_ms:.1f} ms after it was due",
+        times_head("ms from scheduled time to", ALL_SHOWN),
+        times_row("accepted (202)", steady.answered_ms, ALL_SHOWN),
+        times_row("delivered", steady.arrived_ms, ALL_SHOWN),
+        f"maximum send lag: {steady.late_ms:.1f} ms",
         costs,
         *_meanwhile(steady),
         f"lost {steady.lost}, duplicates {steady.duplicates}",
@@ -43,7 +43,7 @@ def text(steady: Steady) -> str:
 
 def _told(load: Load) -> str:
     sizes = " and ".join(f"{size:,}" for size in load.sizes)
-    to = f"{load.owed_to} of {load.endpoints} endpoints in turn" if load.types else f"{load.endpoints} endpoint(s)"
+    to = f"{load.owed_to} of {load.endpoints} endpoints round-robin" if load.types else f"{load.endpoints} endpoint(s)"
     arrivals = "" if load.arrivals == "constant" else f" ({load.arrivals})"
     return (
         f"{load.rate:,.0f} events/s{arrivals} of {sizes} bytes for {load.seconds:.0f} s to {to},"
@@ -58,7 +58,7 @@ def _receivers(steady: Steady) -> list[str]:
     counted = ", ".join(f"{number:,} {what}" for what, number in steady.refusals.items())
     return [
         f"receivers: {told}",
-        f"of the requests: {counted}; owed to endpoints that refuse: {steady.undeliverable:,}",
+        f"requests: {counted}; pending for dead endpoints: {steady.undeliverable:,}",
     ]
 
 
@@ -68,24 +68,23 @@ def _meanwhile(steady: Steady) -> list[str]:
         owed, unanswered = (
             ", ".join(f"{each:,}" for each in of) for of in (steady.queue.owed, steady.queue.unanswered)
         )
-        flat = "flat" if steady.queue.is_flat else "growing: it does not keep up"
-        lines.append(f"after each quarter of the posts, owed: {owed}; without an answer: {unanswered} ({flat})")
+        flat = "flat" if steady.queue.is_flat else "growing: Relay is not keeping up"
+        lines.append(f"backlog after each quarter of the load: {owed}; awaiting a response: {unanswered} ({flat})")
     for name, each in steady.memory.items():
-        grown = f", {each.slope_per_minute:+.2f} a minute" if steady.load.seconds >= SLOPE_SECONDS else ""
+        grown = f", {each.slope_per_minute:+.2f} per minute" if steady.load.seconds >= SLOPE_SECONDS else ""
         lines.append(
-            f"memory of the {name}: {each.start:.1f} MiB before, {each.middle:.1f} in the middle,"
-            f" {each.end:.1f} at the end{grown}"
+            f"{name} memory: {each.start:.1f} MiB before, {each.middle:.1f} halfway, {each.end:.1f} at the end{grown}"
         )
     return lines
 
 
 def as_json(steady: Steady) -> str:
-    """The report for a program."""
+    """Format the report as JSON."""
     return json.dumps(document(steady))
 
 
 def document(steady: Steady) -> dict[str, Any]:
-    """The same as values."""
+    """Return the report as a dictionary."""
     read = asdict(steady)
     if steady.queue is not None:
         read["queue"]["is_flat"] = steady.queue.is_flat
@@ -93,6 +92,6 @@ def document(steady: Steady) -> dict[str, Any]:
 
 
 def result(steady: Steady, machine: Machine) -> str:
-    """What a result file holds."""
+    """Return the contents of a result file."""
     whole = {"form": FORM, "histograms": HISTOGRAMS, "machine": asdict(machine), **document(steady)}
     return json.dumps(whole, indent=2) + "\n"

@@ -1,7 +1,6 @@
-"""What a sweep says: for a person, as the generated part of a page, and as plots.
+"""Format a sweep's results as text, as a generated section of a page, and as plots.
 
-Owns the tables, the plots and the rule by which something is worth a change. Invariant: everything here is made from a
-sweep's result alone, so that the same result gives the same page.
+The output depends only on the results, so the same results always produce the same page.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from relay.tools.loadtest.scenarios.steady import Steady
 from relay.tools.loadtest.scenarios.sweep import BASE, Configuration, Drained, Knob, Measured, Step, Sweep, of_knob
 
 WORTH = 1.1
-"""A change is worth it that drains by a tenth more, or by twice what the same configuration differs by from itself."""
+"""Recommend a change only if it speeds up the drain by this factor, and by at least twice the run-to-run variation."""
 
 PART = re.compile(r"(<!-- sweep: made by [^>]*-->\n\n)(.*?)(\n<!-- sweep: end -->)", re.DOTALL)
 TIMES_PLOT = "times.svg"
@@ -28,8 +27,7 @@ _SHARES = (0.0, 0.25, 0.5, 0.75, 0.9, 0.95, 0.98, 0.99, 0.995, 0.998, 0.999)
 
 @dataclass(frozen=True, slots=True)
 class Advice:
-    """What turning a knob is worth: its values where it stands and where it drains most, and how much more that is;
-    the same of where it drains least."""
+    """A knob's current, best and worst values. `gain` and `loss` are drain rates relative to the current value's."""
 
     knob: Knob
     now: int
@@ -39,12 +37,12 @@ class Advice:
     loss: float
 
     def is_worth(self, least: float) -> bool:
-        """Whether the knob should be turned."""
+        """Return whether the gain justifies a change."""
         return self.gain >= least
 
 
 def noise(sweep: Sweep) -> float | None:
-    """By how much the same configuration differed from itself, as a share; None where it was measured once."""
+    """Return the relative variation between the baseline runs, or None if there are fewer than two."""
     rates = [each.drained.rate for each in _bases(sweep) if each.drained is not None]
     return max(rates) / min(rates) - 1 if len(rates) > 1 else None
 
@@ -54,12 +52,12 @@ def _bases(sweep: Sweep) -> list[Measured]:
 
 
 def least_gain(sweep: Sweep) -> float:
-    """From what factor on a change is worth it."""
+    """Return the minimum speedup that justifies a change."""
     return max(WORTH, 1 + 2 * (noise(sweep) or 0.0))
 
 
 def advice(sweep: Sweep) -> list[Advice]:
-    """What each knob is worth, the most first; none of knobs whose usual value was not measured."""
+    """Rank the knobs by possible gain, skipping those whose default was not measured."""
     found = []
     for knob in sweep.plan.knobs:
         rates = {_value(knob, step.configuration): drained.rate for step, drained in _drains(sweep, knob)}
@@ -83,7 +81,7 @@ def _value(knob: Knob, configuration: Configuration) -> int:
 
 
 def part(sweep: Sweep, folder: str) -> str:
-    """The generated part of a page whose plots are in this folder."""
+    """Render the generated section of a page whose plots are in this directory."""
     return "\n".join(
         [
             *_machine(sweep),
@@ -97,71 +95,68 @@ def part(sweep: Sweep, folder: str) -> str:
 
 def _machine(sweep: Sweep) -> Iterator[str]:
     machine, plan = sweep.machine, sweep.plan
-    yield "### The machine"
+    yield "### Test machine"
     yield ""
     yield (
-        f"{machine.cores} cores of {machine.processor}, {machine.memory_gib:g} GiB of memory, {machine.system};"
-        f" Python {machine.python}, PostgreSQL {machine.postgresql}, Relay {machine.relay}. Load average before:"
-        f" {machine.busy:g}. Everything ran on these cores: PostgreSQL, Relay, what posts and what receives."
+        f"{machine.cores} cores of {machine.processor}, {machine.memory_gib:g} GiB of memory, "
+        f"{machine.system}; Python {machine.python}, PostgreSQL {machine.postgresql}, Relay {machine.relay}. "
+        f"Load average before the run: {machine.busy:g}. PostgreSQL, Relay, the load generator and the "
+        "receiver all shared these cores."
     )
     yield ""
     wide = noise(sweep)
-    differs = (
-        f" What all others stand beside was measured several times and differed from itself by {wide:.0%}."
-        if wide
-        else ""
-    )
+    differs = f" Repeated runs of the baseline configuration varied by {wide:.0%}." if wide else ""
     yield (
-        f"{len(sweep.measured)} of {sweep.steps} configurations in {sweep.seconds / 60:.0f} minutes; backlogs of"
-        f" {plan.events:,} events (a share of that for receivers that take their time), {plan.payload_bytes} bytes"
-        f" each.{differs}"
+        f"Measured {len(sweep.measured)} of {sweep.steps} configurations in {sweep.seconds / 60:.0f} minutes. "
+        f"Backlogs had {plan.events:,} events (fewer for slow receivers) of {plan.payload_bytes} bytes "
+        f"each.{differs}"
     )
     yield ""
 
 
 def _first(sweep: Sweep) -> Iterator[str]:
     least, quiet = least_gain(sweep), sweep.machine.is_quiet
-    yield "### What to change first, on this machine"
+    yield "### What to tune first on this machine"
     yield ""
     if not quiet:
         yield (
-            "**The machine was not quiet before**: it had other work to do, so nothing is advised, and what differs"
-            " below by less than a half may be that work's doing."
+            "**The machine was not idle before the run**, so no changes are recommended. Differences below "
+            "50% may be caused by other work."
         )
         yield ""
-    yield "| knob | is | drains most at | which is | drains least at | which is | so |"
+    yield "| setting | current | fastest value | relative rate | slowest value | relative rate | recommendation |"
     yield "|---|---|---|---|---|---|---|"
     for each in advice(sweep):
-        verdict = f"**set it to {each.best:,}**" if quiet and each.is_worth(least) else "leave it"
+        verdict = f"**set it to {each.best:,}**" if quiet and each.is_worth(least) else "no change"
         yield (
             f"| {_called(each.knob)} | {each.now:,} | {each.best:,} | {each.gain:.2f} x | {each.worst:,} |"
             f" {each.loss:.2f} x | {verdict} |"
         )
     yield ""
-    yield f"A change is advised from {least:.2f} x on: less is within what this machine's other doings are worth."
+    yield f"A change is recommended only if it gains at least {least:.2f} x. Smaller gains are within the noise."
     yield ""
 
 
 def _called(knob: Knob) -> str:
-    return f"{knob.called}, receivers that take {knob.delay * 1000:.0f} ms" if knob.delay else knob.called
+    return f"{knob.called}, with {knob.delay * 1000:.0f} ms receivers" if knob.delay else knob.called
 
 
 def _knob(sweep: Sweep, knob: Knob, folder: str) -> Iterator[str]:
     drains = _drains(sweep, knob)
     if not drains:
         return
-    yield f"### Drains by {_called(knob)}"
+    yield f"### Drain rate by {_called(knob)}"
     yield ""
     yield f"![Deliveries per second by {_plain(knob)}]({folder}/{plot_name(knob)})"
     yield ""
     base = knob.base
     yield (
-        f"Beside it: {base.dispatchers} dispatcher processes, a claim batch of {base.claim_batch}, a pool of"
-        f" {base.pool}, {base.concurrency} requests in flight in a process and {base.in_flight} to an endpoint,"
-        f" {knob.endpoints} endpoint(s)."
+        f"Baseline: {base.dispatchers} dispatcher processes, a claim batch of {base.claim_batch}, a pool of "
+        f"{base.pool}, {base.concurrency} concurrent requests per process and {base.in_flight} per endpoint, "
+        f"{knob.endpoints} endpoint(s)."
     )
     yield ""
-    yield "| value | deliveries/s | dispatcher, µs each | PostgreSQL, µs each | bytes of log each | commits each |"
+    yield "| value | deliveries/s | dispatcher, µs each | PostgreSQL, µs each | WAL bytes each | commits each |"
     yield "|---|---|---|---|---|---|"
     for step, drained in drains:
         yield f"| {_value(knob, step.configuration):,} | {_cells(drained)} |"
@@ -181,11 +176,14 @@ def _loads(sweep: Sweep, folder: str) -> Iterator[str]:
         return
     yield "### Steady loads"
     yield ""
-    yield f"![Time from due to the endpoint's 200, by percentile]({folder}/{TIMES_PLOT})"
+    yield f"![End-to-end delivery latency by percentile]({folder}/{TIMES_PLOT})"
     yield ""
-    yield f"{sweep.plan.seconds:.0f} seconds each, one endpoint. Milliseconds from when a post was due."
+    yield (
+        f"Each load ran for {sweep.plan.seconds:.0f} seconds with one endpoint. Latencies are in milliseconds from "
+        "each request's scheduled time."
+    )
     yield ""
-    yield f"| events/s | gateways | dispatchers | until | {' | '.join(_TIMES)} | queue | lost, twice |"
+    yield f"| events/s | gateways | dispatchers | until | {' | '.join(_TIMES)} | backlog | lost, duplicates |"
     yield "|---|---|---|---|" + "---|" * (len(_TIMES) + 2)
     for _, steady in steadies:
         load = steady.load
@@ -193,7 +191,7 @@ def _loads(sweep: Sweep, folder: str) -> Iterator[str]:
         start = f"| {load.rate:,.0f} | {load.gateways} | {load.dispatchers} |"
         for until, times, rest in (
             ("202", steady.answered_ms, (flat, f"{steady.lost}, {steady.duplicates}")),
-            ("200 of the endpoint", steady.arrived_ms, ("", "")),
+            ("endpoint's 200", steady.arrived_ms, ("", "")),
         ):
             yield f"{start} {until} | " + " | ".join([*(f"{times[name]:.1f}" for name in _TIMES), *rest]) + " |"
     yield ""
@@ -201,14 +199,14 @@ def _loads(sweep: Sweep, folder: str) -> Iterator[str]:
 
 def _faults(sweep: Sweep) -> Iterator[str]:
     if found := sweep.faults():
-        yield "### What went wrong"
+        yield "### Errors"
         yield ""
         yield from (f"- {each}" for each in found)
         yield ""
 
 
 def plots(sweep: Sweep) -> dict[str, str]:
-    """The plots by the names of their files."""
+    """Return the SVG plots by file name."""
     drawn = {}
     for knob in sweep.plan.knobs:
         values = [
@@ -216,10 +214,10 @@ def plots(sweep: Sweep) -> dict[str, str]:
             for step, drained in _drains(sweep, knob)
         ]
         if values:
-            delay = f", receivers that take {knob.delay * 1000:.0f} ms" if knob.delay else ""
+            delay = f", with {knob.delay * 1000:.0f} ms receivers" if knob.delay else ""
             drawn[plot_name(knob)] = plot.columns(
                 f"Deliveries per second{delay}",
-                f"{_plain(knob)} (full colour: what the others are compared with)",
+                f"{_plain(knob)} (the baseline is highlighted)",
                 values,
             )
     gateways, dispatchers = _drawn_processes(sweep)
@@ -230,15 +228,15 @@ def plots(sweep: Sweep) -> dict[str, str]:
     ]
     if lines:
         drawn[TIMES_PLOT] = plot.percentiles(
-            f"Milliseconds from due to the endpoint's 200, gateways {gateways}, dispatchers {dispatchers}",
-            "share of deliveries that took at most so long",
+            f"End-to-end delivery latency in ms, gateways {gateways}, dispatchers {dispatchers}",
+            "percentile of deliveries",
             lines,
         )
     return drawn
 
 
 def _drawn_processes(sweep: Sweep) -> tuple[int, int]:
-    """Gateway and dispatcher processes whose loads are drawn, a line for each rate: those of the base, or the first."""
+    """Return the gateway and dispatcher counts to plot: the baseline's if they were measured, otherwise the first."""
     usual = (BASE.gateways, BASE.dispatchers)
     return usual if usual in sweep.plan.loads else sweep.plan.loads[0]
 
@@ -250,7 +248,7 @@ def _line(step: Step, steady: Steady) -> plot.Line:
 
 
 def plot_name(knob: Knob) -> str:
-    """The file of a knob's plot."""
+    """Return the file name of a knob's plot."""
     return f"{knob.name.replace('_', '-')}.svg"
 
 
@@ -259,24 +257,24 @@ def _plain(knob: Knob) -> str:
 
 
 def text(sweep: Sweep) -> str:
-    """The report for a person: the tables, without plots."""
+    """Format the report as plain text, without plots."""
     return re.sub(r"^!\[.*\n\n|\*\*|`", "", part(sweep, "."), flags=re.MULTILINE).rstrip()
 
 
 def with_part(text: str, made: str) -> str:
-    """A page's text with its generated part anew. Raises `LookupError` for a page without one."""
+    """Replace the generated section of a page. Raise `LookupError` if it has none."""
     if not PART.search(text):
-        raise LookupError("there is no part named sweep")
+        raise LookupError("the page has no sweep section")
     return PART.sub(lambda found: found[1] + made + found[3], text)
 
 
 def look_at_page(page: Path) -> None:
-    """Raises `LookupError` for a page without the part that a sweep is written into, and `OSError`."""
+    """Raise `LookupError` if the page has no sweep section, or `OSError` if it cannot be read."""
     with_part(page.read_text(encoding="utf-8"), "")
 
 
 def write_page(page: Path, sweep: Sweep) -> None:
-    """Put the sweep into a page, and its plots into the folder beside it that has its name. Raises `OSError`."""
+    """Write the results into a page, and the plots into the adjacent directory of the same name. Raise `OSError`."""
     folder = page.with_suffix("")
     folder.mkdir(exist_ok=True)
     for name, drawn in plots(sweep).items():

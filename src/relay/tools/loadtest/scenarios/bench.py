@@ -1,8 +1,7 @@
-"""`make bench`: drain a backlog and keep up with a steady load, beside two floors measured in the same run.
+"""`make bench`: drain a backlog and sustain a steady load, and compare them with two baselines.
 
-Owns the order of the measurements; what is said of them is `bench_report`'s. Timings here are for people and for
-ratios; no test depends on them. Invariant: every number of a report comes from one run on one machine, since only
-ratios travel.
+No test depends on these timings. Every value in a report comes from one run on one machine, because only ratios are
+comparable between machines.
 """
 
 from __future__ import annotations
@@ -23,12 +22,12 @@ from relay.tools.loadtest.scenarios.steady import Load, Steady, measure
 from relay.tools.loadtest.sink import read_record
 
 LIMIT_SECONDS = 600.0
-"""A drain that has not ended by then has failed."""
+"""A drain that takes longer than this fails."""
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """What to measure: the backlog's shape, how many dispatcher processes drain it, and the load afterwards, if any."""
+    """The backlog to drain, the number of dispatcher processes, and an optional steady load to run afterward."""
 
     shape: Shape
     workers: int
@@ -37,8 +36,7 @@ class Plan:
 
 @dataclass(frozen=True, slots=True)
 class Floor:
-    """How fast one part goes alone: per second over all processes, processor µs of those, of PostgreSQL and of the sink
-    per row, and bytes of PostgreSQL's log and commits."""
+    """The throughput of one component in isolation, with its CPU microseconds, WAL bytes and commits per item."""
 
     rate: float
     client_us: float
@@ -51,9 +49,9 @@ class Floor:
 
 @dataclass(frozen=True, slots=True)
 class Drain:
-    """How the backlog was drained; `lost` deliveries never reached the sink or are not recorded as delivered.
+    """The results of a drain. `lost` deliveries never reached the sink or were not recorded as delivered.
 
-    `machine_us` is what all that ran on this machine took per delivery, the kernel's own work included.
+    `machine_us` is the whole machine's CPU time per delivery, including the kernel.
     """
 
     rate: float
@@ -70,7 +68,7 @@ class Drain:
 
 @dataclass(frozen=True, slots=True)
 class Sustained:
-    """How the load was kept up with: what came of it, and what each event cost, of the processor by party."""
+    """The results of the steady load, and its cost per event."""
 
     steady: Steady
     cost: Cost
@@ -78,8 +76,11 @@ class Sustained:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """One run. `ratio` is the drain's rate over the slower floor's; `busy` is how many processes, on average over the
-    minute before, wanted one of the machine's `cores`."""
+    """The results of one run.
+
+    `ratio` is the drain rate divided by the slower baseline's rate. `busy` is the one-minute load average before the
+    run.
+    """
 
     plan: Plan
     busy: float
@@ -92,7 +93,7 @@ class Report:
 
 
 def run(plan: Plan, tell: Tell) -> Report:
-    """Measure both floors, the drain and the load. Raises `RuntimeError` if a process of the measurement fails."""
+    """Measure both baselines, the drain and the steady load. Raise `RuntimeError` if a child process fails."""
     busy = os.getloadavg()[0]
     with installation(tell) as ground:
         bench = _Bench(plan, ground)
@@ -105,24 +106,24 @@ def run(plan: Plan, tell: Tell) -> Report:
 
 
 async def kept_up(load: Load, ground: Installation) -> Sustained:
-    """Put a load on the installation and watch."""
+    """Run a steady load and measure its resource usage."""
     async with watching(ground) as watch:
         steady = await measure(load, ground)
     return Sustained(steady, watch.spent().each(load.number))
 
 
 class _Bench:
-    """The measurements of one run, on one server with durable defaults."""
+    """The measurements of one run, against one server with durable defaults."""
 
     def __init__(self, plan: Plan, ground: Installation) -> None:
         self._plan = plan
         self._ground = ground
 
     async def client_floor(self) -> Floor:
-        """Send the backlog's requests from a list."""
+        """Send as many requests as the backlog has deliveries, without a queue."""
         shape = self._plan.shape
         await self._ground.migrate()
-        self._ground.tell("floor: the bare client")
+        self._ground.tell("baseline: HTTP client only")
         with child("relay.tools.loadtest.sink") as sink:
             return await bare_client(
                 self._ground, sink, sink_url(sink), shape.deliveries, shape.payload_bytes, self._plan.workers
@@ -131,7 +132,7 @@ class _Bench:
     async def queue_floor(self) -> Floor:
         """Claim and record a backlog without sending it."""
         await self._ground.fill(NOWHERE, self._plan.shape)
-        self._ground.tell("floor: the queue without HTTP")
+        self._ground.tell("baseline: queue only")
         with contextlib.ExitStack() as stack:
             environ = {"DATABASE_URL": self._ground.dsn}
             clients = [
@@ -141,7 +142,7 @@ class _Bench:
             return await _floor(self._ground, clients)
 
     async def drain(self) -> Drain:
-        """Let dispatchers drain the backlog into the sink."""
+        """Run dispatchers until they have delivered the backlog to the sink."""
         plan, record = self._plan, self._ground.folder / "arrivals"
         owed = plan.shape.deliveries
         with child("relay.tools.loadtest.sink", "--record", str(record), "--capacity", str(owed * 2)) as sink:
@@ -174,7 +175,7 @@ async def bare_client(
     workers: int,
     authority: Path | None = None,
 ) -> Floor:
-    """Send so many requests from a list, by so many processes; `authority` is who vouches for a sink with TLS."""
+    """Send requests from `workers` processes without a queue. `ca_file` is the CA certificate of a TLS sink."""
     arguments = ["client", "--url", url, "--requests", str(requests // workers), "--payload-bytes", str(payload_bytes)]
     if authority is not None:
         arguments += ["--authority", str(authority)]
@@ -186,7 +187,7 @@ async def bare_client(
 
 
 async def _floor(ground: Installation, clients: list[Child], **parties: Child) -> Floor:
-    """What these processes of a floor did, once each has told."""
+    """Wait for each baseline process's result and combine them."""
     before = await ground.spent(**parties)
     lines = [each.line() for each in clients]
     spent = (await ground.spent(**parties)).since(before)
@@ -204,9 +205,9 @@ async def _floor(ground: Installation, clients: list[Child], **parties: Child) -
 
 
 async def drained(ground: Installation, owed: int, *, sink: Child, dispatcher: Child) -> tuple[float, Cost]:
-    """The seconds from the first arrival until so many deliveries are recorded, and what each cost.
+    """Return the seconds from the first delivery until all are recorded, and the cost per delivery.
 
-    Raises `RuntimeError` if the dispatcher ends, or takes too long.
+    Raise `RuntimeError` if the dispatcher exits or the drain times out.
     """
     deadline = time.monotonic() + LIMIT_SECONDS
     before = await ground.spent(sink=sink, dispatcher=dispatcher)
@@ -223,6 +224,6 @@ async def drained(ground: Installation, owed: int, *, sink: Child, dispatcher: C
 
 def _check(dispatcher: Child, deadline: float) -> None:
     if dispatcher.process.poll() is not None:
-        raise RuntimeError("the dispatcher ended before the backlog was drained")
+        raise RuntimeError("the dispatcher exited before the backlog was drained")
     if time.monotonic() > deadline:
         raise RuntimeError(f"the backlog was not drained within {LIMIT_SECONDS:.0f} s")

@@ -1,7 +1,6 @@
-"""`make bench-fairness`: how long deliveries to healthy endpoints take, alone and beside endpoints that are not.
+"""`make bench-fairness`: measure delivery latency to healthy endpoints, alone and next to failing ones.
 
-Owns the bad neighbours, the order of the measurements, the target and the report. The target is for people: no test
-depends on it. Invariant: what is compared comes from one run, in turns, since only ratios travel.
+No test depends on the target. The cases alternate within one run, because only ratios are comparable between machines.
 """
 
 from __future__ import annotations
@@ -21,17 +20,20 @@ from relay.tools.loadtest.reports.latency import times_head, times_row
 from relay.tools.loadtest.scenarios.steady import Backlog, Load, Steady, measure
 
 WANTED_RATIO = 1.5
-"""How much longer the slowest of a hundred deliveries to a healthy endpoint may take beside bad ones than alone."""
+"""Maximum ratio of the healthy endpoints' p99 latency next to failing endpoints to their p99 alone."""
 
 LOOPBACK = "127.0.0.1"
 ACCEPTED = 4096
-"""Connections that the system accepts for a receiver that never looks."""
+"""The number of connections that the kernel accepts for a receiver that never reads them."""
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """`healthy` endpoints get `rate` events per second in all, for so many seconds in each of three cases, and all of
-    that so many times. `owed` events wait for the one that hangs, and as many for `dead` dead ones together."""
+    """The parameters of a fairness test.
+
+    The `healthy` endpoints receive `rate` events per second in total, for `seconds` in each of three cases per round.
+    The hanging endpoint has a backlog of `owed` events, and the `dead` endpoints share a backlog of the same size.
+    """
 
     rate: float
     seconds: float
@@ -44,7 +46,7 @@ class Plan:
 
 @dataclass(frozen=True, slots=True)
 class Round:
-    """The same load, alone, beside one endpoint that hangs, and beside the dead ones."""
+    """The same load measured alone, next to a hanging endpoint, and next to dead endpoints."""
 
     alone: Steady
     hanging: Steady
@@ -53,7 +55,7 @@ class Round:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """One run. `busy` is how many processes, on average over the minute before, wanted one of the machine's `cores`."""
+    """The results of one run. `busy` is the one-minute load average before the run."""
 
     plan: Plan
     busy: float
@@ -61,7 +63,7 @@ class Report:
     rounds: tuple[Round, ...]
 
     def ratios(self) -> dict[str, dict[str, float]]:
-        """The time until arrival beside the bad ones, over that alone; of all rounds the middle one."""
+        """Return the median ratio of the latency next to failing endpoints to the latency alone."""
         return {name: {part: self._ratio(name, part) for part in ("p50", "p99")} for name in ("hanging", "dead")}
 
     def _ratio(self, name: str, part: str) -> float:
@@ -73,17 +75,17 @@ class Report:
 
     @property
     def worst(self) -> float:
-        """What the target is about."""
+        """Return the highest p99 ratio, which is compared with the target."""
         return max(ratio["p99"] for ratio in self.ratios().values())
 
     @property
     def met(self) -> bool:
-        """Whether the bad ones made so little difference as wanted."""
+        """Return whether the target was met."""
         return self.worst <= WANTED_RATIO
 
 
 def run(plan: Plan, tell: Tell) -> Report:
-    """Measure all cases in turns. Raises `RuntimeError` if a process of the measurement fails."""
+    """Measure all cases in each round. Raise `RuntimeError` if a child process fails."""
     busy = os.getloadavg()[0]
     with installation(tell) as ground, _hanging() as hanging, _refused() as refused, _blackhole() as blackhole:
         dead = tuple((refused, blackhole, f"http://dead-{place}.invalid/")[place % 3] for place in range(plan.dead))
@@ -98,22 +100,22 @@ async def _round(plan: Plan, ground: Installation, hanging: Backlog, dead: Backl
     load = Load(plan.rate, plan.seconds, plan.healthy, plan.payload_bytes, gateways=1, dispatchers=1, in_turn=True)
     ground.tell("healthy endpoints alone")
     alone = await measure(load, ground)
-    ground.tell(f"beside one that hangs, with {plan.owed:,} owed")
+    ground.tell(f"with a hanging endpoint and a backlog of {plan.owed:,}")
     beside_hanging = await measure(load, ground, beside=hanging)
-    ground.tell(f"beside {plan.dead} dead ones")
+    ground.tell(f"with {plan.dead} dead endpoints")
     return Round(alone, beside_hanging, await measure(load, ground, beside=dead))
 
 
 @contextlib.contextmanager
 def _hanging() -> Iterator[str]:
-    """An endpoint whose system accepts connections, and that never reads one."""
+    """Yield a URL that accepts connections but never reads from them."""
     with socket.create_server((LOOPBACK, 0), backlog=ACCEPTED) as listener:
         yield _url(listener)
 
 
 @contextlib.contextmanager
 def _refused() -> Iterator[str]:
-    """A port that nobody listens on, and nobody else gets."""
+    """Yield a URL whose port is reserved but refuses connections."""
     with socket.socket() as held:
         held.bind((LOOPBACK, 0))
         yield _url(held)
@@ -121,7 +123,7 @@ def _refused() -> Iterator[str]:
 
 @contextlib.contextmanager
 def _blackhole() -> Iterator[str]:
-    """A port where a connection is neither made nor refused: its queue is full."""
+    """Yield a URL where connection attempts hang, because its listen queue is full."""
     with socket.create_server((LOOPBACK, 0), backlog=0) as listener, contextlib.ExitStack() as stack:
         for _ in range(8):
             filler = stack.enter_context(socket.socket())
@@ -135,19 +137,19 @@ def _url(held: socket.socket) -> str:
 
 
 def text(report: Report) -> str:
-    """The report for a person."""
+    """Format the report as text."""
     plan, ratios = report.plan, report.ratios()
     title = (
-        f"{plan.rate:,.0f} events/s for {plan.seconds:.0f} s to {plan.healthy} healthy endpoints in turn,"
-        f" {plan.payload_bytes} bytes each; {plan.owed:,} events owed to the others"
+        f"{plan.rate:,.0f} events/s for {plan.seconds:.0f} s to {plan.healthy} healthy endpoints round-robin, "
+        f"{plan.payload_bytes} bytes each; backlog of {plan.owed:,} events for the failing endpoints"
     )
-    lines = [title, times_head("ms from due to arrived")]
+    lines = [title, times_head("delivery latency, ms")]
     for number, measured in enumerate(report.rounds, 1):
-        cases = (("alone", measured.alone), ("one hangs", measured.hanging), (f"{plan.dead} dead", measured.dead))
+        cases = (("alone", measured.alone), ("one hanging", measured.hanging), (f"{plan.dead} dead", measured.dead))
         lines += [times_row(f"round {number}: {name}", steady.arrived_ms) for name, steady in cases]
     lines.append(_outcome(report))
-    for name, key in (("the one that hangs", "hanging"), ("the dead ones", "dead")):
-        lines.append(f"beside {name}, as a multiple of alone: p50 {ratios[key]['p50']}, p99 {ratios[key]['p99']}")
+    for name, key in (("the hanging endpoint", "hanging"), ("the dead endpoints", "dead")):
+        lines.append(f"with {name}, relative to alone: p50 {ratios[key]['p50']}, p99 {ratios[key]['p99']}")
     lines.append(_verdict(report))
     return "\n".join(lines)
 
@@ -162,12 +164,12 @@ def _outcome(report: Report) -> str:
 
 def _verdict(report: Report) -> str:
     verdict = "met" if report.met else "missed"
-    busy = f"load {report.busy:.1f} on {report.cores} cores before"
-    return f"wanted: p99 at most {WANTED_RATIO} x alone: {report.worst} x, {verdict} ({busy})"
+    busy = f"load average {report.busy:.1f} on {report.cores} cores before the run"
+    return f"target: p99 at most {WANTED_RATIO} x alone: {report.worst} x, {verdict} ({busy})"
 
 
 def as_json(report: Report) -> str:
-    """The report for a program."""
+    """Format the report as JSON."""
     judged = {
         "ratios": report.ratios(),
         "target": {"p99_ratio": report.worst, "wanted_ratio": WANTED_RATIO, "met": report.met},

@@ -1,8 +1,7 @@
-"""`make bench-fan-out`: what a delivery costs whose receipt a thousand acks share, beside one that has its own.
+"""`make bench-fan-out`: compare the cost of deliveries that share a receipt with deliveries that have their own.
 
-Owns the comparison and its verdict. Both backlogs owe as much to the same endpoints, and several processes claim and
-record them at once without HTTP, so that all that differs is how many acks close a receipt. Invariant: every receipt is
-told as closed exactly once, or the measurement has failed.
+Both backlogs have the same deliveries per endpoint, and several processes claim and record them without HTTP. The only
+difference is how many acks close a receipt. The run fails unless every receipt is reported as closed exactly once.
 """
 
 from __future__ import annotations
@@ -18,12 +17,12 @@ from relay.tools.loadtest.installation import NOWHERE, Installation, Tell, insta
 from relay.tools.loadtest.processes import child
 
 WANTED_RATIO = 1.5
-"""How much more a delivery may cost whose receipt many share."""
+"""Maximum cost of a delivery with a shared receipt, relative to one with its own."""
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """So many endpoints get so many events each, by so many processes, and all of that so many times."""
+    """The parameters of a fan-out test. `events` is per endpoint."""
 
     endpoints: int
     events: int
@@ -34,7 +33,7 @@ class Plan:
 
 @dataclass(frozen=True, slots=True)
 class Cost:
-    """What a delivery took: microseconds of the clock, and of the processor in the workers and in PostgreSQL."""
+    """The cost of one delivery in microseconds: wall-clock time, and CPU time in the workers and PostgreSQL."""
 
     clock_us: float
     worker_us: float
@@ -42,13 +41,13 @@ class Cost:
 
     @property
     def processor_us(self) -> float:
-        """Of both together."""
+        """Return the combined CPU time."""
         return self.worker_us + self.postgres_us
 
 
 @dataclass(frozen=True, slots=True)
 class Round:
-    """The same deliveries, each with a receipt of its own, and with one receipt for all endpoints."""
+    """The same deliveries measured with one receipt each, and with one receipt for all endpoints."""
 
     own: Cost
     shared: Cost
@@ -56,25 +55,25 @@ class Round:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """One run."""
+    """The results of one run."""
 
     plan: Plan
     rounds: tuple[Round, ...]
 
     def ratios(self) -> dict[str, float]:
-        """What a shared receipt costs over an own one; of all rounds the middle one."""
+        """Return the median cost of a shared receipt relative to separate ones."""
         clock = [each.shared.clock_us / each.own.clock_us for each in self.rounds]
         processor = [each.shared.processor_us / each.own.processor_us for each in self.rounds]
         return {"clock": round(statistics.median(clock), 2), "processor": round(statistics.median(processor), 2)}
 
     @property
     def met(self) -> bool:
-        """Whether sharing costs as little as wanted, on the clock and of the processor."""
+        """Return whether the target was met for both wall-clock and CPU time."""
         return max(self.ratios().values()) <= WANTED_RATIO
 
 
 def run(plan: Plan, tell: Tell) -> Report:
-    """Measure both in turns. Raises `RuntimeError` if a receipt did not close exactly once, or a process fails."""
+    """Measure both cases. Raise `RuntimeError` if a receipt does not close exactly once or a process fails."""
     own = Shape(plan.endpoints * plan.events, plan.endpoints, plan.payload_bytes)
     shared = Shape(plan.events, plan.endpoints, plan.payload_bytes, fan_out=plan.endpoints)
     with installation(tell) as ground:
@@ -83,9 +82,9 @@ def run(plan: Plan, tell: Tell) -> Report:
 
 
 def _drained(plan: Plan, shape: Shape, ground: Installation) -> Cost:
-    """What it took to claim and record a backlog of that shape."""
+    """Measure the cost of claiming and recording a backlog."""
     asyncio.run(ground.fill(NOWHERE, shape))
-    ground.tell(f"{plan.workers} processes record, {shape.fan_out} deliveries to a receipt")
+    ground.tell(f"recording with {plan.workers} processes, {shape.fan_out} deliveries per receipt")
     with contextlib.ExitStack() as stack:
         environ = {"DATABASE_URL": ground.dsn}
         workers = [
@@ -106,14 +105,14 @@ def _drained(plan: Plan, shape: Shape, ground: Installation) -> Cost:
 
 
 def text(report: Report) -> str:
-    """The report for a person."""
+    """Format the report as text."""
     plan, ratios = report.plan, report.ratios()
     lines = [
         f"{plan.events} events to each of {plan.endpoints:,} endpoints, recorded by {plan.workers} processes; µs each",
         f"{'':34}{'clock':>10}{'Python':>10}{'PostgreSQL':>12}",
     ]
     for number, measured in enumerate(report.rounds, 1):
-        cases = (("receipts of their own", measured.own), (f"{plan.endpoints:,} to a receipt", measured.shared))
+        cases = (("separate receipts", measured.own), (f"{plan.endpoints:,} per receipt", measured.shared))
         lines += [
             f"{f'round {number}: {name}':34}{cost.clock_us:10.1f}{cost.worker_us:10.1f}{cost.postgres_us:12.1f}"
             for name, cost in cases
@@ -121,14 +120,14 @@ def text(report: Report) -> str:
     verdict = "met" if report.met else "missed"
     lines.append("each receipt closed once")
     lines.append(
-        f"wanted: at most {WANTED_RATIO} x: {ratios['clock']} x on the clock,"
-        f" {ratios['processor']} x of the processor, {verdict}"
+        f"target: at most {WANTED_RATIO} x: {ratios['clock']} x wall-clock time, {ratios['processor']} x CPU "
+        f"time, {verdict}"
     )
     return "\n".join(lines)
 
 
 def as_json(report: Report) -> str:
-    """The report for a program."""
+    """Format the report as JSON."""
     ratios = report.ratios()
     target = {"ratio": max(ratios.values()), "wanted_ratio": WANTED_RATIO, "met": report.met}
     return json.dumps({**asdict(report), "ratios": ratios, "target": target})

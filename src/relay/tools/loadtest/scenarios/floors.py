@@ -1,8 +1,8 @@
-"""The two floors: the bare client without a queue, and the queue without HTTP.
+"""The two baselines: the HTTP client without a queue, and the queue without HTTP.
 
-Owns the work of one process of each. `bench` runs as many of them side by side as it runs dispatchers, and the slower
-floor is what a perfect dispatcher could reach. Run as `python -m relay.tools.loadtest.scenarios.floors client|queue …`; prints one line
-of JSON, `{"done", "seconds", "cpu_seconds"}`.
+`bench` runs as many of these processes as it runs dispatchers. The slower baseline is the rate that an ideal dispatcher
+could reach. Run it as `python -m relay.tools.loadtest.scenarios.floors client|queue …`. It prints one JSON line with
+`done`, `seconds`, `cpu_seconds` and `closed`.
 """
 
 from __future__ import annotations
@@ -29,11 +29,11 @@ from relay.store.queue.deliveries import FIRST_LANE, Queue
 from relay.tools.loadtest.backlog import new_id, payload
 
 HEADERS = tuple((f"Relay-Filler-{place:02d}", "x" * 32) for place in range(14))
-"""As many headers, about as long, as a delivery has."""
+"""Headers of about the same number and size as a real delivery's."""
 
 
 async def client(url: str, requests: int, in_flight: int, payload_bytes: int, authority: Path | None) -> None:
-    """Send so many requests with so many under way, from a list; `authority` vouches for a server with TLS."""
+    """Send identical requests, `in_flight` at a time. `ca_file` is the CA certificate of a TLS server."""
     finished = asyncio.Event()
     request = OutboundRequest(url, url, HEADERS, payload(payload_bytes), 10.0)
     left = requests
@@ -43,7 +43,7 @@ async def client(url: str, requests: int, in_flight: int, payload_bytes: int, au
         nonlocal under_way
         failed = [facts for _, facts in batch if facts.status_code != 200]
         if failed:
-            raise SystemExit(f"the sink did not answer: {failed[0]}")
+            raise SystemExit(f"a request to the sink failed: {failed[0]}")
         under_way -= len(batch)
         launch()
         if not under_way:
@@ -72,7 +72,7 @@ async def client(url: str, requests: int, in_flight: int, payload_bytes: int, au
 
 
 async def queue(dsn: str, batch: int) -> None:
-    """Claim and record until nothing is due."""
+    """Claim and record deliveries until none are due."""
     claims = await Database.connect(dsn, name="relay-floor", size=1, commits=Commits.LAZY)
     records = await Database.connect(dsn, name="relay-floor", size=1)
     store = Queue(claims, records)
@@ -92,7 +92,7 @@ async def queue(dsn: str, batch: int) -> None:
 
 
 def delivered(claimed: ClaimedDelivery) -> AttemptRecord:
-    """The record of an attempt that was acked at once."""
+    """Build the record of an attempt that was acknowledged immediately."""
     return AttemptRecord(
         delivery_id=claimed.id,
         lease_token=claimed.lease_token,
@@ -116,7 +116,7 @@ def delivered(claimed: ClaimedDelivery) -> AttemptRecord:
 
 
 class _Instant:
-    """The clocks at the beginning of the work: what a process took to start is not the work's."""
+    """The wall-clock and CPU times at the start of the work, so that process startup is excluded."""
 
     def __init__(self) -> None:
         self.monotonic = time.monotonic()
@@ -131,18 +131,17 @@ def _report(done: int, began: _Instant, closed: int = 0) -> None:
 
 
 def main() -> None:
-    """The command line; see the module's description."""
     parser = argparse.ArgumentParser(
-        prog="python -m relay.tools.loadtest.scenarios.floors", description="One process of a floor."
+        prog="python -m relay.tools.loadtest.scenarios.floors", description="Run one process of a baseline measurement."
     )
     commands = parser.add_subparsers(dest="floor", required=True)
-    bare = commands.add_parser("client", help="send from a list")
+    bare = commands.add_parser("client", help="send requests without a queue")
     bare.add_argument("--url", required=True)
     bare.add_argument("--requests", type=int, required=True)
     bare.add_argument("--in-flight", type=int, default=128)
     bare.add_argument("--payload-bytes", type=int, default=300)
-    bare.add_argument("--authority", type=Path, help="PEM file of who vouches for the server; without: the system's")
-    claims = commands.add_parser("queue", help="claim and record; the database is named by DATABASE_URL")
+    bare.add_argument("--authority", type=Path, help="CA certificate in PEM format; defaults to the system's")
+    claims = commands.add_parser("queue", help="claim and record deliveries in DATABASE_URL")
     claims.add_argument("--batch", type=int, default=300)
     options = parser.parse_args()
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:

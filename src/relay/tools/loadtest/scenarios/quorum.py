@@ -1,7 +1,7 @@
-"""`make bench-quorum`: what it costs to wait for a second machine, beside not waiting and beside the bare wait.
+"""`make bench-quorum`: compare ingest latency with a quorum of two, with one server, and with bare replication.
 
-Owns the order of the measurements, the target and the report. The target is for people: no test depends on it.
-Invariant: every number of a report comes from one run on the same three servers, since only ratios travel.
+No test depends on the target. Every value in a report comes from one run on the same three servers, because only ratios
+are comparable between machines.
 """
 
 from __future__ import annotations
@@ -24,15 +24,15 @@ SERVERS = 3
 QUORUM = 2
 
 WANTED_MS = 30.0
-"""The longest that a 202 may take, 99 of 100 times, on a machine that has nothing else to do."""
+"""The required p99 latency of the 202 response on an idle machine."""
 
 GOAL_MS = 12.0
-"""What it should come to be."""
+"""The stretch goal for the same latency."""
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """So many posts per second for so many seconds."""
+    """The parameters of a quorum test."""
 
     rate: float
     seconds: float
@@ -41,9 +41,9 @@ class Plan:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """One run: the bare wait, the load confirmed by one machine, and by two.
+    """The results of one run: bare replication, the load confirmed by one server, and the load confirmed by two.
 
-    `busy` is how many processes, on average over the minute before, wanted one of the machine's `cores`.
+    `busy` is the one-minute load average before the run.
     """
 
     plan: Plan
@@ -55,21 +55,21 @@ class Report:
 
     @property
     def p99_ms(self) -> float:
-        """What the target is about."""
+        """Return the p99 ingest latency with a quorum, which is compared with the target."""
         return self.quorum.answered_ms["p99"]
 
     @property
     def met(self) -> bool:
-        """Whether the 202 was as quick as wanted."""
+        """Return whether the target was met."""
         return self.p99_ms <= WANTED_MS
 
     @property
     def quiet(self) -> bool:
-        """Whether the machine had nothing else to do."""
+        """Return whether the machine was idle before the run."""
         return self.busy <= QUIET_LOAD * self.cores
 
     def ratios(self) -> dict[str, dict[str, float]]:
-        """The time until the 202 of the quorum, over that of one machine and over the floor."""
+        """Return the ingest latency with a quorum, relative to one server and to the baseline."""
         beside = {"to_one_machine": self.alone.answered_ms, "to_floor": self.floor.proven_ms}
         return {
             name: {part: round(self.quorum.answered_ms[part] / max(times[part], 0.001), 2) for part in ("p50", "p99")}
@@ -78,14 +78,14 @@ class Report:
 
 
 def run(plan: Plan, tell: Tell) -> Report:
-    """Measure all three. Raises `RuntimeError` if a process of the measurement fails."""
+    """Measure all three cases. Raise `RuntimeError` if a child process fails."""
     busy = os.getloadavg()[0]
     with installation(tell, servers=SERVERS, quorum=QUORUM) as ground:
-        tell("floor: commit, barrier and proof without Relay")
+        tell("baseline: commit, barrier and confirmation without Relay")
         floor = asyncio.run(_floor(plan, ground))
-        tell("the load, confirmed by one machine")
+        tell("load confirmed by one server")
         alone = asyncio.run(measure(_load(plan, 1), ground))
-        tell(f"the load, confirmed by {QUORUM} machines of {SERVERS}")
+        tell(f"load confirmed by {QUORUM} of {SERVERS} servers")
         quorum = asyncio.run(measure(_load(plan, QUORUM), ground))
     return Report(plan, busy, os.cpu_count() or 1, floor, alone, quorum)
 
@@ -115,7 +115,7 @@ async def _floor(plan: Plan, ground: Installation) -> Floor:
 
 
 def text(report: Report) -> str:
-    """The report for a person."""
+    """Format the report as text."""
     plan, floor, alone, quorum = report.plan, report.floor, report.alone, report.quorum
     ratios = report.ratios()
     title = (
@@ -124,20 +124,23 @@ def text(report: Report) -> str:
     )
     lines = [
         title,
-        times_head("ms from due to"),
-        times_row("bare commit, barrier and proof", floor.proven_ms),
-        times_row("1 machine: answered (the 202)", alone.answered_ms),
-        times_row("1 machine: arrived", alone.arrived_ms),
-        times_row(f"{QUORUM} machines: answered (the 202)", quorum.answered_ms),
-        times_row(f"{QUORUM} machines: arrived", quorum.arrived_ms),
-        times_head("of the bare ones, ms for each"),
+        times_head("ms from scheduled time to"),
+        times_row("baseline: confirmed", floor.proven_ms),
+        times_row("1 server: accepted (202)", alone.answered_ms),
+        times_row("1 server: delivered", alone.arrived_ms),
+        times_row(f"{QUORUM} servers: accepted (202)", quorum.answered_ms),
+        times_row(f"{QUORUM} servers: delivered", quorum.arrived_ms),
+        times_head("baseline steps, ms each"),
         times_row("local commit", floor.commit_ms),
         times_row("barrier", floor.barrier_ms),
-        times_row("proof", floor.proof_ms),
+        times_row("confirmation", floor.proof_ms),
         *(_outcome(steady) for steady in (alone, quorum)),
         *(
-            f"the 202 of {QUORUM} machines, as a multiple of {name}: p50 {ratios[key]['p50']}, p99 {ratios[key]['p99']}"
-            for name, key in (("1 machine's", "to_one_machine"), ("the bare barrier's", "to_floor"))
+            (
+                f"ingest latency with {QUORUM} servers, relative to {name}: p50 {ratios[key]['p50']}, p99 "
+                f"{ratios[key]['p99']}"
+            )
+            for name, key in (("1 server", "to_one_machine"), ("the baseline", "to_floor"))
         ),
         _verdict(report),
     ]
@@ -145,27 +148,26 @@ def text(report: Report) -> str:
 
 
 def _outcome(steady: Steady) -> str:
-    machines = f"{steady.load.quorum} machine{'s' if steady.load.quorum > 1 else ''}"
+    machines = f"{steady.load.quorum} server{'s' if steady.load.quorum > 1 else ''}"
     answers = ", ".join(f"{number:,} x {answer}" for answer, number in sorted(steady.answers.items()))
     costs = (
         f"gateway {steady.gateway_us:.0f}, dispatcher {steady.dispatcher_us:.0f}, PostgreSQL {steady.postgres_us:.0f}"
     )
     return (
-        f"{machines}: {answers}; lost {steady.lost}, duplicates {steady.duplicates};"
-        f" processor time per event in µs: {costs}"
+        f"{machines}: {answers}; lost {steady.lost}, duplicates {steady.duplicates}; CPU time per event in µs: {costs}"
     )
 
 
 def _verdict(report: Report) -> str:
-    target = f"wanted: p99 of the 202 at most {WANTED_MS:.0f} ms (goal {GOAL_MS:.0f} ms)"
+    target = f"target: p99 ingest latency at most {WANTED_MS:.0f} ms (goal {GOAL_MS:.0f} ms)"
     verdict = f"{target}: {report.p99_ms:.1f} ms, {'met' if report.met else 'missed'}"
     if report.quiet:
         return verdict
-    return f"{verdict}; the machine was not quiet before (load {report.busy:.1f} on {report.cores} cores)"
+    return f"{verdict}; the machine was not idle (load average {report.busy:.1f} on {report.cores} cores)"
 
 
 def as_json(report: Report) -> str:
-    """The report for a program."""
+    """Format the report as JSON."""
     judged = {
         "ratios": report.ratios(),
         "target": {"p99_ms": report.p99_ms, "wanted_ms": WANTED_MS, "goal_ms": GOAL_MS, "met": report.met},

@@ -1,8 +1,10 @@
-"""The floor of a quorum: a small commit, a barrier and a proof at a given pace, without Relay around them.
+"""The quorum baseline: small commits, barriers and confirmations at a fixed rate, without Relay.
 
-Owns the work of its one process. Relay sends a barrier only where a look at the standbys does not prove it first, so
-its wait may be shorter. Like the gateway it has one commit under way and one barrier, each for all that fell due
-meanwhile. Run as `python -m relay.tools.loadtest.scenarios.quorum_floor --rate …`; prints one line of JSON, an object like `Floor`.
+Like the gateway, it keeps one commit and one barrier in progress, each covering everything that became due in the
+meantime. Relay can be faster, because it skips the barrier when the standbys have already confirmed the commit.
+
+Run it as `python -m relay.tools.loadtest.scenarios.quorum_floor --rate …`. It prints a `QuorumBaseline` as one JSON
+line.
 """
 
 from __future__ import annotations
@@ -25,12 +27,12 @@ from relay.tools.loadtest.generator.open_loop import TICK_SECONDS
 from relay.tools.loadtest.measurement.histogram import percentiles
 
 WAIT_SECONDS = 60.0
-"""How long after the last one fell due all may take to be proven."""
+"""Time allowed for confirmations after the last commit is due."""
 
 
 @dataclass(frozen=True, slots=True)
 class Floor:
-    """Milliseconds: from due to proven, and of each commit, barrier and proof by itself; `barriers` were sent."""
+    """Latencies in milliseconds, from the scheduled time to confirmation and for each step, and the barrier count."""
 
     proven_ms: dict[str, float]
     commit_ms: dict[str, float]
@@ -40,7 +42,7 @@ class Floor:
 
 
 class _Pace:
-    """So many small commits per second, each proven to be on `quorum` machines."""
+    """A stream of small commits at a fixed rate, each confirmed on `quorum` servers."""
 
     def __init__(self, commits: Database, barriers: Database, *, rate: float, number: int, quorum: int) -> None:
         self._commits = commits
@@ -74,7 +76,7 @@ class _Pace:
                 if due == self._committed:
                     await asyncio.sleep(TICK_SECONDS)
                     continue
-                await cross(connection)  # on this connection it waits for the server's own disk alone
+                await cross(connection)  # On this connection, it waits only for the primary's disk.
                 self._commit.append(time.monotonic() - began)
                 self._committed = due
                 self._more.set()
@@ -89,7 +91,7 @@ class _Pace:
                 log_to = await cross(connection)
                 crossed = time.monotonic()
                 while not (await look(connection, log_to, awaits=True)).proves(self._quorum):
-                    pass  # the barrier has waited for it; each look waits for the server
+                    pass  # The barrier already waited for replication, and each poll waits for the server.
                 ended = time.monotonic()
                 self._barrier.append(crossed - began)
                 self._proof.append(ended - crossed)
@@ -98,7 +100,7 @@ class _Pace:
 
 
 async def measure(dsn: str, rate: float, number: int, quorum: int) -> Floor:
-    """Keep up the pace until so many are proven. Raises `TimeoutError` if they are not in the end."""
+    """Run until `number` commits are confirmed. Raise `TimeoutError` if that takes too long."""
     commits = await Database.connect(dsn, name="relay-floor", size=1)
     barriers = await Database.connect(dsn, name="relay-floor", size=1, commits=Commits.AS_SERVER_SAYS)
     try:
@@ -109,14 +111,13 @@ async def measure(dsn: str, rate: float, number: int, quorum: int) -> Floor:
 
 
 def main() -> None:
-    """The command line; see the module's description."""
     parser = argparse.ArgumentParser(
         prog="python -m relay.tools.loadtest.scenarios.quorum_floor",
-        description="Barriers at a pace, on the server of DATABASE_URL.",
+        description="Measure replicated commits at a fixed rate in DATABASE_URL.",
     )
     parser.add_argument("--rate", type=float, required=True, help="commits per second")
-    parser.add_argument("--number", type=int, required=True, help="commits in all")
-    parser.add_argument("--quorum", type=int, required=True, help="machines that have each")
+    parser.add_argument("--number", type=int, required=True, help="total number of commits")
+    parser.add_argument("--quorum", type=int, required=True, help="servers that must have each commit")
     options = parser.parse_args()
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         floor = runner.run(measure(os.environ["DATABASE_URL"], options.rate, options.number, options.quorum))

@@ -1,8 +1,6 @@
-"""A steady load: events posted at a constant rate, and how long until each was accepted and had arrived.
+"""Send events at a constant rate, and measure how long each takes to be accepted and delivered.
 
-Owns the measurement; the posts are the open-loop generator's, the looks meanwhile the observer's, the report is
-`steady_report`'s. Invariant: all times are of one machine's monotonic clock, and count from the moment at which a post
-was due.
+All latencies use one machine's monotonic clock and start at the request's scheduled time.
 """
 
 from __future__ import annotations
@@ -34,15 +32,19 @@ from relay.tools.loadtest.sink import read_record
 START_SECONDS = 60.0
 
 SETTLE_SECONDS = 60.0
-"""How long after the last arrival others may still come: longer than a breaker's first cooldown, and than a retry."""
+"""How long to wait for more deliveries after the last one. This exceeds a retry delay and a circuit breaker's first
+cooldown.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Load:
-    """So many posts per second for so many seconds, each owed to `endpoints`, through so many processes; `quorum`
-    machines have an event before its 202. With `in_turn`, each event is owed to one of the endpoints, one after the
-    other; with `fan_out`, to so many of them. `auth` is what each post proves its source by, None for anonymous ones.
-    With `payload_mix`, payloads have these sizes in turn instead of `payload_bytes`."""
+    """The parameters of a steady load.
+
+    Each event goes to all `endpoints`, or round-robin to one of them (`in_turn`) or to `fan_out` of them. `quorum`
+    servers store an event before its 202. `auth` is None for anonymous requests. `payload_mix` overrides
+    `payload_bytes` with alternating sizes.
+    """
 
     rate: float
     seconds: float
@@ -59,34 +61,34 @@ class Load:
     arrivals: Arrivals = Arrivals.CONSTANT
 
     def __post_init__(self) -> None:
-        """Raises `ValueError` where endpoints are left over."""
+        """Raise `ValueError` if the endpoints cannot be divided into equal groups."""
         if self.endpoints % self.owed_to:
-            raise ValueError(f"{self.endpoints} endpoints cannot be told apart into groups of {self.owed_to}")
+            raise ValueError(f"{self.endpoints} endpoints cannot be divided into groups of {self.owed_to}")
 
     @property
     def number(self) -> int:
-        """How many posts there are."""
+        """Return the total number of requests."""
         return int(self.rate * self.seconds)
 
     @property
     def owed_to(self) -> int:
-        """How many endpoints each event is owed to."""
+        """Return the number of endpoints that receive each event."""
         return 1 if self.in_turn else self.fan_out or self.endpoints
 
     @property
     def types(self) -> int:
-        """How many types of events there are, one for each group of endpoints; 0 where all get every event."""
+        """Return the number of event types, one per endpoint group, or 0 if all endpoints receive every event."""
         return 0 if self.owed_to == self.endpoints and not self.in_turn else self.endpoints // self.owed_to
 
     @property
     def sizes(self) -> tuple[int, ...]:
-        """The sizes of payloads, in turn."""
+        """Return the payload sizes to cycle through."""
         return self.payload_mix or (self.payload_bytes,)
 
 
 @dataclass(frozen=True, slots=True)
 class Backlog:
-    """So many events owed to an endpoint of each url."""
+    """A backlog of `events` for each URL."""
 
     urls: tuple[str, ...]
     events: int
@@ -94,12 +96,12 @@ class Backlog:
 
 @dataclass(frozen=True, slots=True)
 class Steady:
-    """What came of it. Times are milliseconds from due to answered and from due to arrived, i.e. to the 200 of the
-    endpoint; costs are µs per event.
+    """The results of a steady load. Costs are CPU microseconds per event.
 
-    `answered` and `arrived` are the same times as histograms, in their text form. Deliveries that are `lost` were
-    accepted and have not arrived, `owed` of them will yet, as far as the database says; those of dead endpoints are
-    lost if the database does not owe them any more. `late_ms` is by how much the latest post left after it was due.
+    `answered_ms` and `arrived_ms` are percentiles of the latency to Relay's 202 and to the endpoint's 200. `answered`
+    and `arrived` are the encoded histograms. `lost` deliveries were accepted but did not arrive, and `owed` of those
+    are still pending in the database. A delivery to a dead endpoint is lost only if it is no longer pending. `late_ms`
+    is the longest delay in sending a request.
     """
 
     load: Load
@@ -123,28 +125,30 @@ class Steady:
     memory: dict[str, Memory] = field(default_factory=dict)
 
     def faults(self) -> list[str]:
-        """What must not be, a sentence each."""
+        """Return a message for each failure of the run."""
         found = []
         if not self.deliveries:
-            found.append("nothing was accepted that an endpoint was to get")
+            found.append("no accepted event had a delivery")
         if self.lost > self.owed:
-            found.append(f"{self.lost - self.owed:,} of {self.deliveries:,} accepted deliveries are lost")
+            found.append(f"{self.lost - self.owed:,} of {self.deliveries:,} accepted deliveries were lost")
         if self.owed:
-            found.append(f"{self.owed:,} deliveries are still owed {SETTLE_SECONDS:.0f} s after the last one arrived")
+            found.append(
+                f"{self.owed:,} deliveries were still pending {SETTLE_SECONDS:.0f} s after the last one arrived"
+            )
         return found
 
 
 def run(load: Load, tell: Tell) -> tuple[Steady, Machine]:
-    """Measure. Raises `RuntimeError` if a process of the measurement fails."""
+    """Run the load in a temporary environment. Raise `RuntimeError` if a child process fails."""
     with installation(tell) as ground:
         machine = this_machine(asyncio.run(ground.version()))
         return asyncio.run(measure(load, ground)), machine
 
 
 async def measure(load: Load, ground: Installation, *, beside: Backlog | None = None) -> Steady:
-    """Put the load on an installation and return when what was accepted has arrived. Raises `RuntimeError`.
+    """Run the load and wait until the accepted events are delivered. Raise `RuntimeError` on failure.
 
-    What is owed to others `beside` is there from the start, and not waited for.
+    `other_backlog` is created before the load starts and is not waited for.
     """
     bind = f"127.0.0.1:{_free_port()}"
     record, due_at = ground.folder / "arrivals", ground.folder / "due"
@@ -163,7 +167,7 @@ async def measure(load: Load, ground: Installation, *, beside: Backlog | None = 
         if load.auth is not None:
             secret = await asyncio.to_thread(authentication.make_source, f"http://{bind}", load.auth)
             environ = {authentication.SECRET: secret}
-        ground.tell(f"posting {load.number:,} events")
+        ground.tell(f"sending {load.number:,} events")
 
         def spent() -> tuple[float, float, float]:
             return tree_seconds(gateway.pid), tree_seconds(dispatcher.pid), ground.postgres_seconds()
@@ -203,8 +207,10 @@ async def measure(load: Load, ground: Installation, *, beside: Backlog | None = 
 
 
 def with_arrivals(steady: Steady, record: Path, due: Mapping[str, float], *, all_owed: bool) -> Steady:
-    """The same with what the sink has noted, which it does at its end; so far `owed` is what is owed to anybody, and
-    `duplicates` counts every arrival."""
+    """Complete the results with the arrivals that the sink wrote on exit.
+
+    In the input, `owed` is the total backlog and `duplicates` counts every arrival.
+    """
     arrived, distinct = Histogram(), 0
     for _, seconds in _first_arrivals(record, due):
         distinct += 1
@@ -213,7 +219,7 @@ def with_arrivals(steady: Steady, record: Path, due: Mapping[str, float], *, all
     missing = len(due) - arrived.total
     gone, late = missing, 0
     if all_owed:
-        # dead endpoints come first: nothing takes from what they are owed
+        # Subtract the dead endpoints' backlog first, because it never shrinks.
         late = min(missing, max(0, steady.owed - steady.undeliverable))
         gone = max(0, missing + steady.undeliverable - steady.owed)
     return replace(
@@ -250,7 +256,7 @@ def _post_arguments(load: Load, url: str, due_at: Path, parts: int) -> list[str]
 
 
 def _first_arrivals(record: Path, due: Mapping[str, float]) -> Iterator[tuple[str, float | None]]:
-    """Each delivery that arrived, once, and its seconds since it was due; None for one of nobody's post."""
+    """Yield each delivery's ID and the latency of its first arrival, which is None if it was not part of the load."""
     seen = set()
     for delivery, at in read_record(record):
         if delivery not in seen:
@@ -264,20 +270,20 @@ def _answered_200(counts: Mapping[str, int]) -> int:
 
 @contextlib.contextmanager
 def _refusing() -> Iterator[str]:
-    """The url of an endpoint that refuses connections: a port that nobody listens on, and nobody else gets."""
+    """Yield a URL whose port is reserved but refuses connections."""
     with socket.socket() as held:
         held.bind(("127.0.0.1", 0))
         yield f"http://127.0.0.1:{held.getsockname()[1]}/"
 
 
 async def _settled(ground: Installation, sink: Child, expected: int, undeliverable: int, *, all_owed: bool) -> int:
-    """Wait until everything accepted has arrived and is recorded, or nothing comes any more: what lacks then is lost.
+    """Wait until all deliveries have arrived and are recorded, or until they stop arriving.
 
-    Answers what is owed then; what is owed to dead endpoints stays so.
+    Return the remaining backlog, which includes deliveries to dead endpoints.
     """
     arrived, owed = -1, 0
     deadline = time.monotonic() + SETTLE_SECONDS
-    # nothing tells of what other processes have done: they are asked
+    # Poll, because the other processes send no notifications.
     while time.monotonic() < deadline:
         counted = _answered_200(sink.ask())
         owed = await ground.owed() if all_owed else 0
@@ -290,11 +296,11 @@ async def _settled(ground: Installation, sink: Child, expected: int, undeliverab
 
 
 async def _ready(bind: str, gateway: Child) -> None:
-    """Return when the gateway's workers answer and know of a dispatcher: what they took to start is not the load's."""
+    """Wait until the gateway is ready and sees a dispatcher, so that startup is not measured."""
     deadline = time.monotonic() + START_SECONDS
     while time.monotonic() < deadline:
         if gateway.process.poll() is not None:
-            raise RuntimeError("the gateway ended before it was ready")
+            raise RuntimeError("the gateway exited before it was ready")
         if await asyncio.to_thread(_answers, f"http://{bind}/readyz"):
             return
         await asyncio.sleep(0.1)
@@ -303,7 +309,7 @@ async def _ready(bind: str, gateway: Child) -> None:
 
 def _answers(url: str) -> bool:
     try:
-        with urllib.request.urlopen(url, timeout=5.0) as response:  # noqa: S310 - our own address
+        with urllib.request.urlopen(url, timeout=5.0) as response:  # noqa: S310 - our own gateway
             return bool(response.status == 200)
     except OSError:
         return False

@@ -1,9 +1,7 @@
-"""`make load-test`: the same work under one configuration after the other, one knob at a time.
+"""`make load-test`: run the same workload under different configurations, varying one setting at a time.
 
-Owns the knobs and their values, the order, and what is kept of each measurement; `sweep_report` says what follows from
-them. Each measurement has a fresh database, and the configuration that all others are compared with is measured three
-times, first, in the middle and last: what these differ by is what the machine's other doings are worth. Invariant: what
-was measured is kept, whatever becomes of the rest.
+Each measurement uses a fresh database. The baseline configuration is measured first, halfway and last, to estimate the
+noise. Results are saved after every step, so a later failure does not lose them.
 """
 
 from __future__ import annotations
@@ -31,7 +29,7 @@ _DEFAULTS = settings.read({})
 
 @dataclass(frozen=True, slots=True, order=True)
 class Configuration:
-    """How Relay is set up: processes, settings, and how many requests each endpoint may have under way."""
+    """Process counts, settings, and each endpoint's `max_in_flight`."""
 
     gateways: int = 1
     dispatchers: int = 2
@@ -41,7 +39,7 @@ class Configuration:
     in_flight: int = IN_FLIGHT
 
     def settings(self) -> dict[str, str]:
-        """The same as the environment of a process."""
+        """Return the settings as environment variables."""
         return {
             "RELAY_CLAIM_BATCH": str(self.claim_batch),
             "RELAY_DATABASE_POOL": str(self.pool),
@@ -54,9 +52,9 @@ BASE = Configuration()
 
 @dataclass(frozen=True, slots=True)
 class Knob:
-    """Something to turn: its name in `Configuration`, what people call it, and the values that are tried.
+    """A setting to vary: its field in `SweepConfiguration`, its display name, and the values to try.
 
-    A backlog of a share of the plan's events is drained, to so many endpoints that answer after `delay` seconds.
+    Each measurement drains `share` of the plan's events to `endpoints` endpoints that respond after `delay` seconds.
     """
 
     name: str
@@ -68,7 +66,7 @@ class Knob:
     share: float = 1.0
 
     def configurations(self) -> Iterator[Configuration]:
-        """Each with another value, that of the base among them."""
+        """Yield a configuration for each value, including the baseline's."""
         for value in sorted({*self.values, getattr(self.base, self.name)}):
             yield replace(self.base, **{self.name: value})
 
@@ -87,16 +85,15 @@ KNOBS = (
         share=0.2,
     ),
 )
-"""With receivers that answer at once few requests are under way at any time, however many may be: what bounds them is
-tried with receivers that take a twentieth of a second."""
+"""Concurrency limits are measured with 50 ms receivers, because instant responses never reach those limits."""
 
 LOADS = ((1, 1), (1, 2), (2, 2))
-"""Gateway and dispatcher processes that a steady load is put on."""
+"""The gateway and dispatcher process counts for the steady loads."""
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """What to measure: knobs with backlogs of so many events, loads of so many seconds at these rates."""
+    """The knobs to vary, the backlog size, and the rates and duration of the steady loads."""
 
     knobs: tuple[Knob, ...] = KNOBS
     events: int = 30_000
@@ -108,7 +105,7 @@ class Plan:
 
 @dataclass(frozen=True, slots=True)
 class Drained:
-    """How a backlog was drained: deliveries per second, and what each cost, in microseconds and bytes of log."""
+    """A drain's deliveries per second, with the CPU microseconds, WAL bytes and commits per delivery."""
 
     rate: float
     dispatcher_us: float
@@ -119,7 +116,7 @@ class Drained:
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One measurement: a drain or, with a rate, a steady load; for a knob, or `again` of what all are compared with."""
+    """One measurement: a drain, or a steady load if `rate` is set. `again` marks a repeat of the baseline."""
 
     configuration: Configuration
     knob: str = ""
@@ -132,7 +129,7 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """What came of a step; `fault` where nothing did."""
+    """The result of a step. `fault` is the error message if the step failed."""
 
     step: Step
     drained: Drained | None = None
@@ -140,14 +137,14 @@ class Measured:
     fault: str = ""
 
     def faults(self) -> list[str]:
-        """What must not be, a sentence each."""
+        """Return a message for each failure of the step."""
         lost = [] if self.steady is None else self.steady.faults()
         return [*lost, *([self.fault] if self.fault else [])]
 
 
 @dataclass(slots=True)
 class Sweep:
-    """All of it, as far as it came. `seconds` is what it took."""
+    """The results of a sweep so far. `seconds` is the elapsed time."""
 
     plan: Plan
     machine: Machine
@@ -158,37 +155,36 @@ class Sweep:
 
     @property
     def is_whole(self) -> bool:
-        """Whether every step was measured."""
+        """Return whether every step was run."""
         return len(self.measured) == self.steps
 
     def faults(self) -> list[str]:
-        """What must not be, a sentence each: something lost, or a step that could not be measured."""
+        """Return a message for each loss of deliveries and each failed step."""
         return [f"{told(each.step)}: {fault}" for each in self.measured for fault in each.faults()]
 
 
 class NotASweep(ValueError):
-    """A file that no sweep has written, or one of another version."""
+    """The file is not a sweep result in the supported format."""
 
 
 def read(text: str | bytes) -> Sweep:
-    """What `written` wrote. Raises `NotASweep`."""
+    """Parse a result file. Raise `InvalidSweepFile` if it is not one."""
     try:
         sweep = msgspec.json.decode(text, type=Sweep)
     except msgspec.MsgspecError as fault:
-        raise NotASweep(f"no result of a sweep: {fault}") from fault
+        raise NotASweep(f"not a sweep result: {fault}") from fault
     if sweep.form != FORM:
-        raise NotASweep(f"the form is {sweep.form!r}, not {FORM!r}")
+        raise NotASweep(f"the format is {sweep.form!r}, but {FORM!r} was expected")
     return sweep
 
 
 def written(sweep: Sweep) -> str:
-    """What a result file holds."""
+    """Return the contents of a result file."""
     return msgspec.json.format(msgspec.json.encode(sweep), indent=1).decode() + "\n"
 
 
 def steps(plan: Plan) -> list[Step]:
-    """All measurements in order, none twice but the base of the drains: it is the first and, again, in the middle and
-    the last."""
+    """Return the steps in order. Only the baseline drain repeats: it runs first, halfway and last."""
     found: list[Step] = []
     for knob in plan.knobs:
         events = max(1, round(plan.events * knob.share))
@@ -210,7 +206,7 @@ def _alike(one: Step, other: Step) -> bool:
 
 
 def of_knob(sweep: Sweep, knob: Knob) -> list[Measured]:
-    """What was measured of a knob, by its value; a configuration that several knobs share was measured once."""
+    """Return a knob's results sorted by value, including configurations that it shares with other knobs."""
     wanted = set(knob.configurations())
     found = [
         each
@@ -224,7 +220,7 @@ def of_knob(sweep: Sweep, knob: Knob) -> list[Measured]:
 
 
 def run(plan: Plan, tell: Tell, keep: Callable[[Sweep], None]) -> Sweep:
-    """Measure all of it, and have it kept after each step. What an interrupt leaves undone is left out."""
+    """Run all steps, saving the results after each. If interrupted, return the results so far."""
     to_do = steps(plan)
     began = time.monotonic()
     with installation(_silence) as ground:
@@ -236,17 +232,17 @@ def run(plan: Plan, tell: Tell, keep: Callable[[Sweep], None]) -> Sweep:
             sweep.seconds = round(time.monotonic() - began, 1)
             keep(sweep)
     except KeyboardInterrupt:
-        tell(f"interrupted: {len(sweep.measured)} of {len(to_do)} are measured")
+        tell(f"interrupted after {len(sweep.measured)} of {len(to_do)} steps")
     return sweep
 
 
 def told(step: Step) -> str:
-    """A step in a few words."""
+    """Describe a step briefly."""
     configuration = step.configuration
     if step.rate:
         return f"{step.rate:,.0f} events/s, gateways {configuration.gateways}, dispatchers {configuration.dispatchers}"
     if step.again:
-        return "what all are compared with, again"
+        return "baseline, repeated"
     return f"drain, {step.knob.replace('_', ' ')} {getattr(configuration, step.knob)}"
 
 
@@ -258,11 +254,11 @@ def _left(spent: float, done: int, number: int) -> str:
 
 
 def _silence(_: str) -> None:
-    """Hear of nothing: what an installation says of itself is the same each time."""
+    """Discard the environment's progress messages, which are the same for every step."""
 
 
 def _measured(plan: Plan, step: Step) -> Measured:
-    """Measure one step on an installation of its own; one that fails is told of, and ends nothing."""
+    """Run one step in its own environment. A failure is recorded in the result instead of being raised."""
     try:
         with installation(_silence) as ground:
             ground.settings, ground.in_flight = step.configuration.settings(), step.configuration.in_flight
