@@ -20,6 +20,7 @@ from tests.docs.tree import SOURCE, modules
 from tests.support.facts import DELIVERY, RECEIPT, attempt
 
 SAYS = {"debug", "info", "warning", "error", "exception", "critical"}
+DEFINITIONS = SOURCE / "observability" / "logs" / "definitions.py"
 
 
 @cache
@@ -77,7 +78,7 @@ def test_what_is_told_in_its_place_has_a_name_of_the_glossary() -> None:
 
 
 def test_what_the_glossary_says_is_told_in_its_place_is_told_somewhere() -> None:
-    source = "".join(module.read_text() for module in modules() if module.name != "glossary.py")
+    source = "".join(module.read_text() for module in modules() if module != DEFINITIONS)
     assert [name for name in PLAIN if f'"{name}"' not in source] == []
 
 
