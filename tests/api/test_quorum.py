@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import AsyncIterator
 
 import pytest
-from relay.api.quorum import MISSING, UNPROVEN
 
 from relay.domain.telemetry.events import QuorumLost, QuorumRegained
+from relay.services.context import _NO_QUORUM, _UNCONFIRMED
 from tests.api.world import DEADLINE, ENDPOINTS, URL, World
 from tests.support.cluster import Cluster
 from tests.support.installation import eventually
@@ -53,7 +53,7 @@ async def test_a_change_that_no_standby_confirms_is_not_answered_with_yes(hasty:
     cluster.freeze()
     reply = await hasty.send("POST", ENDPOINTS, {"url": URL, "name": "ledger"})
     assert (reply.status, reply.code, reply.headers["retry-after"]) == (503, "journal_quorum", "1")
-    assert reply.json()["detail"] == UNPROVEN.detail
+    assert reply.json()["detail"] == _UNCONFIRMED.detail
 
 
 async def test_while_the_quorum_is_missing_nothing_is_changed_and_everything_can_be_read(
@@ -65,7 +65,7 @@ async def test_while_the_quorum_is_missing_nothing_is_changed_and_everything_can
     assert (await hasty.send("PATCH", path, {"burst": 7})).status == 503
     refused = await hasty.send("PATCH", path, {"burst": 9})
     assert (refused.status, refused.code) == (503, "journal_quorum")
-    assert refused.json()["detail"] == MISSING.detail
+    assert refused.json()["detail"] == _NO_QUORUM.detail
     assert (await hasty.get(path)).json()["burst"] == 7
     cluster.thaw()
     await hasty.ear.until(lambda: hasty.ear.of(QuorumRegained) != [], within=DEADLINE)
@@ -116,6 +116,6 @@ async def test_a_change_on_a_server_that_stood_still_while_another_was_promoted_
         cluster.thaw(lost)
         reply = await hasty.send("PATCH", f"{ENDPOINTS}/{created['id']}", {"burst": 7})
         assert (reply.status, reply.code) == (503, "journal_quorum")
-        assert reply.json()["detail"] == UNPROVEN.detail
+        assert reply.json()["detail"] == _UNCONFIRMED.detail
     finally:
         cluster.destroy(lost)

@@ -169,7 +169,7 @@ class Switch:
 
 @dataclass(frozen=True, slots=True)
 class Resources:
-    """The parts of a harness that are expensive to create: its connection pools and the schema validator's processes."""
+    """The expensive parts of a harness: its connection pools and the schema validator's processes."""
 
     dsn: str
     database: Database
