@@ -62,7 +62,7 @@ def follow_signals(api: Client) -> Iterator[Signals]:
 
 def _read(answer: object) -> Signals:
     if not (isinstance(answer, dict) and all(name in answer for name in _THREE)):
-        return Signals(missing="The response contains no signals. Check that RELAY_URL points to Relay.")
+        return Signals(missing="Unexpected response. Check RELAY_URL.")
     return Signals({name: answer[name] for name in _THREE})
 
 
