@@ -1,8 +1,7 @@
-"""Posts over kept connections, for the load generator: a request goes out as it is, status and body come in.
+"""A minimal keep-alive HTTP client for the load generator.
 
-Owns the connections. It does nothing that a sender in earnest has to (addresses are not judged, answers are not cut,
-TLS is not spoken), and so costs the machine that is measured half as much. Invariant: each post is told of once, with
-its answer or with what went wrong; none waits for another's answer.
+It has no SSRF checks, response size limit or TLS, which halves its CPU cost on the machine under test. Each request is
+reported exactly once, with its response or error. Requests are not pipelined.
 """
 
 from __future__ import annotations
@@ -18,21 +17,21 @@ from urllib.parse import urlsplit
 import httptools
 
 CONNECTIONS = 1_024
-"""Posts under way at once; past that they wait here, and their time runs."""
+"""Maximum concurrent requests. Further requests queue here, and the wait counts toward their latency."""
 
 SWEEP_SECONDS = 1.0
 
 CONNECTION_LOST = "connection"
 TIMED_OUT = "timeout"
 NO_HTTP = "protocol"
-"""What may go wrong with a post, beside an answer that nobody wanted."""
+"""Errors that are reported in place of a status code."""
 
 Landed = Callable[[int, str, bytes], None]
-"""Hears of a post by its place: the status or what went wrong, and the body."""
+"""A callback that receives a request's index, its status code or error, and the response body."""
 
 
 def request(url: str, headers: Sequence[tuple[str, str]], body: bytes) -> bytes:
-    """A post of that body as it goes over the wire."""
+    """Serialize a POST request."""
     parts = urlsplit(url)
     lines = [f"POST {parts.path} HTTP/1.1", f"Host: {parts.netloc}", f"Content-Length: {len(body)}"]
     lines += [f"{name}: {value}" for name, value in headers]
@@ -40,7 +39,7 @@ def request(url: str, headers: Sequence[tuple[str, str]], body: bytes) -> bytes:
 
 
 class Poster:
-    """Posts to one address."""
+    """A pool of connections to one address."""
 
     def __init__(self, url: str, landed: Landed, *, timeout_seconds: float, connections: int = CONNECTIONS) -> None:
         parts = urlsplit(url)
@@ -54,7 +53,7 @@ class Poster:
         self._dialling: set[asyncio.Task[None]] = set()
 
     def post(self, place: int, text: bytes) -> None:
-        """Send a request now, or as soon as a connection can be had."""
+        """Send a request now, or as soon as a connection is available."""
         if self._idle:
             self._idle.pop().send(place, text)
             return
@@ -62,14 +61,14 @@ class Poster:
         self._ask()
 
     def _ask(self) -> None:
-        """Have one more connection made, if there may be one more."""
+        """Open another connection unless the pool is full."""
         if len(self._all) + len(self._dialling) < self._max_connections:
             dialling = asyncio.create_task(self._dial(), name="connect")
             self._dialling.add(dialling)
             dialling.add_done_callback(self._dialling.discard)
 
     def sweep(self, now: float) -> None:
-        """Give up what has waited for its answer, or for a connection, for too long."""
+        """Time out requests that have waited too long for a connection or a response."""
         while self._waiting and now - self._waiting[0][2] > self._timeout_seconds:
             place, _, _ = self._waiting.popleft()
             self._landed(place, TIMED_OUT, b"")
@@ -78,7 +77,7 @@ class Poster:
                 connection.give_up(TIMED_OUT)
 
     def close(self) -> None:
-        """Cut every connection, without a word to anybody."""
+        """Abort all connections without reporting their requests."""
         self._landed = _nobody
         self._waiting.clear()
         for dialling in self._dialling:
@@ -87,12 +86,12 @@ class Poster:
             connection.give_up(CONNECTION_LOST)
 
     def opened(self, connection: _Connection) -> None:
-        """A connection can be used."""
+        """Add a new connection to the pool."""
         self._all.add(connection)
         self.freed(connection)
 
     def freed(self, connection: _Connection) -> None:
-        """A connection can be used again."""
+        """Send the next queued request on a free connection, or mark it idle."""
         if self._waiting:
             place, text, _ = self._waiting.popleft()
             connection.send(place, text)
@@ -100,7 +99,7 @@ class Poster:
             self._idle.append(connection)
 
     def lost(self, connection: _Connection) -> None:
-        """A connection is gone; whoever waits gets another one."""
+        """Remove a closed connection, and replace it if requests are queued."""
         self._all.discard(connection)
         if connection in self._idle:
             self._idle.remove(connection)
@@ -108,7 +107,7 @@ class Poster:
             self._ask()
 
     def landed(self, place: int, answer: str, body: bytes) -> None:
-        """A post has its answer."""
+        """Report a request's result."""
         self._landed(place, answer, body)
 
     async def _dial(self) -> None:
@@ -123,7 +122,7 @@ class Poster:
 
 
 class _Connection(asyncio.Protocol):
-    """One connection, with one post under way at the most."""
+    """A connection that carries one request at a time."""
 
     def __init__(self, poster: Poster) -> None:
         self._poster = poster
@@ -139,8 +138,8 @@ class _Connection(asyncio.Protocol):
         self._poster.opened(self)
 
     def send(self, place: int, text: bytes) -> None:
-        """Post on this connection, which is free."""
-        assert self._transport is not None, "a connection is free once it is made"
+        """Send a request on this idle connection."""
+        assert self._transport is not None, "an idle connection has a transport"
         self._place = place
         self.sent_at = time.monotonic()
         self._transport.write(text)
@@ -156,11 +155,11 @@ class _Connection(asyncio.Protocol):
             self._answered(status, is_kept=is_kept)
 
     def on_body(self, body: bytes) -> None:
-        """The parser's: a part of an answer's body."""
+        """Collect a body chunk from the parser."""
         self._body.append(body)
 
     def on_message_complete(self) -> None:
-        """The parser's: an answer is whole."""
+        """Record that the parser has a complete response."""
         self._whole = str(self._parser.get_status_code()), self._parser.should_keep_alive()
 
     def _answered(self, status: str, *, is_kept: bool) -> None:
@@ -168,7 +167,7 @@ class _Connection(asyncio.Protocol):
         self.sent_at = math.inf
         body = b"".join(self._body)
         self._body.clear()
-        # first, so that no other post has to do with a bug of whoever hears of this one
+        # Report the result before reusing the connection, so that a bug in the callback cannot affect another request.
         if place is not None:
             self._poster.landed(place, status, body)
         if is_kept:
@@ -176,11 +175,11 @@ class _Connection(asyncio.Protocol):
         elif self._transport is not None:
             self._transport.close()
 
-    def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - asyncio's signature
+    def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - required by asyncio
         self.give_up(CONNECTION_LOST)
 
     def give_up(self, why: str) -> None:
-        """Nothing more will come of this connection."""
+        """Close the connection and fail its request, if any."""
         place, self._place = self._place, None
         self.sent_at = math.inf
         if self._transport is not None:
@@ -192,4 +191,4 @@ class _Connection(asyncio.Protocol):
 
 
 def _nobody(_: int, __: str, ___: bytes) -> None:
-    """Nobody wants to know."""
+    """Discard the result."""

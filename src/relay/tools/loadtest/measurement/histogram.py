@@ -91,7 +91,7 @@ class Histogram:
 
     @classmethod
     def decode(cls, text: str) -> Histogram:
-        """Parse the output of `encode`. Raise `InvalidHistogram` if it is malformed or has another range or precision."""
+        """Parse the output of `encode`. Raise `InvalidHistogram` for malformed or incompatible text."""
         try:
             outer = base64.b64decode(text, validate=True)
             cookie, length = _OUTER.unpack_from(outer)

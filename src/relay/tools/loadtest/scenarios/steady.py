@@ -167,7 +167,7 @@ async def measure(load: Load, ground: Installation, *, beside: Backlog | None = 
         if load.auth is not None:
             secret = await asyncio.to_thread(authentication.make_source, f"http://{bind}", load.auth)
             environ = {authentication.SECRET: secret}
-        ground.tell(f"sending {load.number:,} events")
+        ground.tell(f"posting {load.number:,} events")
 
         def spent() -> tuple[float, float, float]:
             return tree_seconds(gateway.pid), tree_seconds(dispatcher.pid), ground.postgres_seconds()
