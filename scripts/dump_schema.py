@@ -1,8 +1,7 @@
-"""The schema of a database as text that depends on nothing but the migrations.
+"""Regenerate `schema.sql` from the migrations: `python -m scripts.dump_schema`.
 
-Owns what is left out: comments, settings of the session, owners, what only newer versions of `pg_dump` write, and the
-day partitions with their indexes, whose names and number depend on the date. `python -m scripts.dump_schema` writes
-`schema.sql` anew.
+The dump is normalized so that it depends only on the migrations. It omits comments, session settings, owners, output
+specific to newer versions of `pg_dump`, and the daily partitions and their indexes.
 """
 
 from __future__ import annotations
@@ -32,7 +31,7 @@ _LIMIT_SECONDS = 60.0
 
 
 def dump(dsn: str) -> str:
-    """The schema of the database. Raises `CalledProcessError` if it cannot be read."""
+    """Return the database's normalized schema. Raise `CalledProcessError` if `pg_dump` fails."""
     parts = urlsplit(dsn)
     bare = urlunsplit(parts._replace(netloc=parts.netloc.replace(f":{parts.password}@", "@")))
     answer = subprocess.run(
@@ -47,7 +46,7 @@ def dump(dsn: str) -> str:
 
 
 def normal(text: str) -> str:
-    """A dump without what depends on the version, the owner and the date."""
+    """Remove everything from a dump that depends on the PostgreSQL version, the owner or the date."""
     lines = [line for line in text.splitlines() if not line.lower().startswith(_NOISE)]
     statements = re.split(r"\n{2,}", _NAMED_NOT_NULL.sub("NOT NULL", "\n".join(lines)).strip("\n"))
     kept = [each for each in statements if each and not _DAY.search(each) and " SCHEMA public" not in each]
@@ -63,7 +62,7 @@ async def _migrate(dsn: str) -> None:
 
 
 def main() -> None:
-    """Migrate an empty database on a server of its own and write down what came of it."""
+    """Migrate an empty temporary database and write its schema."""
     with throwaway_server() as server:
         asyncio.run(_migrate(server.dsn))
         SCHEMA.write_text(dump(server.dsn), encoding="utf-8")

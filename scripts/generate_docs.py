@@ -1,7 +1,7 @@
-"""The parts of the documentation that are made from tables in the code, and the way to make them anew.
+"""Regenerate the parts of the documentation that come from the code: `python -m scripts.generate_docs`.
 
-A part stands between ``<!-- NAME: made by ... -->`` and ``<!-- NAME: end -->``. Its test compares it with
-what the table gives now; ``python -m scripts.generate_docs`` writes all of them.
+Each generated section is between ``<!-- NAME: made by ... -->`` and ``<!-- NAME: end -->``. A test checks that it is up
+to date.
 """
 
 import re
@@ -29,25 +29,25 @@ COMMAND = "python -m scripts.generate_docs"
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """A named stretch of a page, and what makes it."""
+    """A named section of a page, and the function that generates it."""
 
     page: Path
     name: str
     make: Callable[[], str]
 
     def pattern(self) -> re.Pattern[str]:
-        """Match the opening mark, the part, and the closing mark."""
+        """Return a pattern that matches the opening marker, the content and the closing marker."""
         return re.compile(rf"(<!-- {self.name}: made by [^>]*-->\n\n)(.*?)(\n<!-- {self.name}: end -->)", re.DOTALL)
 
     def written(self) -> str:
-        """Return the part as the page has it. Raises LookupError where the page has no such part."""
+        """Return the section's current content. Raise `LookupError` if the page does not have it."""
         found = self.pattern().search(self.page.read_text())
         if found is None:
-            raise LookupError(f"{self.page.relative_to(ROOT)} has no part named {self.name}")
+            raise LookupError(f"{self.page.relative_to(ROOT)} has no section named {self.name}")
         return found[2]
 
     def write(self) -> None:
-        """Put what the table gives now into the page."""
+        """Regenerate the section in the page."""
         self.written()
         page = self.pattern().sub(lambda found: found[1] + self.make() + found[3], self.page.read_text())
         self.page.write_text(page)
@@ -72,7 +72,7 @@ RECEIVERS = ROOT / "src" / "relay" / "console" / "receivers"
 
 
 def receivers() -> dict[Path, str]:
-    """The files with the lines that the console shows of receivers, from the pages on which they are run."""
+    """Return the console's receiver snippets by path, extracted from the tested examples in the documentation."""
     return {RECEIVERS / name: block(*place).text + "\n" for name, place in snippets.FILES.items()}
 
 

@@ -1,7 +1,6 @@
-"""Pictures of the console for README and docs: `make screenshots`, or `python -m scripts.screenshots`.
+"""Take the console screenshots for the README and docs: `make screenshots`.
 
-Owns which pages are shown, and how large. They are of a real Relay with real deliveries, as every test of the console
-looks at it. Invariant: a picture is small enough to stand in a repository.
+They show a real Relay with real deliveries, set up as in the console's tests. Each must be small enough to commit.
 """
 
 from __future__ import annotations
@@ -32,14 +31,14 @@ LOOKS: Mapping[str, Mapping[str, Any]] = {
     "-dark": {**DESK, **DARK},
     "-phone": {**PHONE, **LIGHT},
 }
-"""How a page is looked at, by the end of the picture's name."""
+"""Browser options by file name suffix."""
 LIVE_SECONDS = 2.5
 TALLEST = 1400
-"""Pixels; what is further down does not make a picture clearer."""
+"""Screenshots are cropped to this many pixels."""
 
 
 class Shot(NamedTuple):
-    """A page, and the name of its picture."""
+    """A page to capture, its file name, and its variants."""
 
     name: str
     path: str
@@ -47,7 +46,7 @@ class Shot(NamedTuple):
 
 
 def shots(scene: Scene) -> list[Shot]:
-    """Every picture."""
+    """List the screenshots to take."""
     everywhere = tuple(LOOKS)
     return [
         Shot("overview", "/console/", everywhere),
@@ -75,11 +74,11 @@ from days, unnest(array['', 'acct_default']) tenant on conflict do nothing;
 insert into dead_letter_days select 'acct_default', day, consumer, 20, 0, 2
 from days, unnest(array['warehouse', 'accounting']) consumer;
 """
-"""Made-up days, from which the overview has its normal ranges."""
+"""A month of synthetic history, from which the overview computes its normal ranges."""
 
 
 async def settle(scene: Scene) -> None:
-    """Give the Relay a past, and wait until its signals, which lag by some seconds, tell of its events."""
+    """Insert the history, then wait until the signals, which lag by a few seconds, include the recent events."""
     assert scene.installation.dsn is not None
     database = await Database.connect(scene.installation.dsn, name="relay screenshots", size=1, within=SEEN_SECONDS)
     try:
@@ -96,14 +95,14 @@ async def settle(scene: Scene) -> None:
 
 
 def write_small(png: bytes, path: Path) -> None:
-    """Write the picture with a palette of 256 colours; text has few others."""
+    """Save a PNG with a 256-color palette, which is enough for pages of text."""
     Image.open(BytesIO(png)).convert("RGB").quantize(method=Image.Quantize.MAXCOVERAGE, kmeans=100).save(
         path, optimize=True
     )
 
 
 async def take(scene: Scene, browser: Browser, look: str, folder: Path) -> list[Path]:
-    """Every picture of one look; answers where they are."""
+    """Take all screenshots of one variant and return their paths."""
     taken = []
     async with watched(browser, scene.gateway.url, **LOOKS[look]) as watch:
         page = await watch.context.new_page()
@@ -124,13 +123,13 @@ async def take(scene: Scene, browser: Browser, look: str, folder: Path) -> list[
 
 
 def _go_on(scene: Scene) -> None:
-    """Let something happen while the tail is watched."""
+    """Send events for the live tail to show."""
     for kind in ("order.paid", "order.shipped", "payout.made", "order.paid"):
         scene.send(kind)
 
 
 async def run(scene: Scene, folder: Path) -> list[Path]:
-    """Take all pictures; answers where they are."""
+    """Take all screenshots and return their paths."""
     await settle(scene)
     with tempfile.TemporaryDirectory(prefix="relay-browser-") as home:
         async with running(find_browser(Path(home)), Path(home)) as browser:
@@ -138,13 +137,13 @@ async def run(scene: Scene, folder: Path) -> list[Path]:
 
 
 def main() -> int:
-    """Write the pictures; exit code 1 where one is too large."""
+    """Write the screenshots. Return 1 if any is too large."""
     FOLDER.mkdir(exist_ok=True)
     with scene_of_its_own() as scene:
         taken = asyncio.run(run(scene, FOLDER))
     for path in taken:
         size = path.stat().st_size
-        print(f"{path.relative_to(ROOT)} {size // 1000} kB")  # as above
+        print(f"{path.relative_to(ROOT)} {size // 1000} kB")
     return int(any(path.stat().st_size > MOST_BYTES for path in taken))
 
 

@@ -1,7 +1,4 @@
-"""Every command as Markdown, made from the commands themselves.
-
-Owns the form of `docs/commands.md`'s reference. Invariant: a command, an option or an example that exists stands there.
-"""
+"""Generate the reference in `docs/commands.md` from the click commands, with every option and example."""
 
 from __future__ import annotations
 
@@ -14,7 +11,7 @@ from relay.cli.main import relay
 
 
 def commands() -> Iterator[tuple[click.Context, click.Command]]:
-    """Every command that does something by itself, in the order of the help, with a context of its full name."""
+    """Yield every command that is not a group, in help order, with a context that has its full name."""
     yield from _below(click.Context(relay, info_name="relay"), relay)
 
 
@@ -31,13 +28,13 @@ def _below(ctx: click.Context, group: click.Group) -> Iterator[tuple[click.Conte
 
 
 def example_of(command: click.Command) -> list[str]:
-    """The lines of the command's example."""
+    """Return the lines of the command's example."""
     _, _, lines = (command.epilog or "").partition("Example:\n")
     return [line.strip() for line in lines.splitlines()]
 
 
 def reference() -> str:
-    """All commands: usage, what it does, its options, an example."""
+    """Render each command's description, example, usage and options."""
     return "\n".join(line for ctx, command in commands() for line in _section(ctx, command))
 
 
@@ -52,13 +49,13 @@ def _section(ctx: click.Context, command: click.Command) -> Iterator[str]:
 
 
 def _help(command: click.Command) -> list[str]:
-    """The help's paragraphs, a line each."""
+    """Return the help text with each paragraph on one line."""
     paragraphs = inspect.cleandoc(command.help or "").split("\n\n")
     return "\n\n".join(" ".join(paragraph.split()) for paragraph in paragraphs).splitlines()
 
 
 def _row(parameter: click.Parameter) -> str | None:
-    """An option's line; `--help` is everywhere and goes without saying."""
+    """Return an option's table row, or None for arguments and `--help`."""
     if not isinstance(parameter, click.Option) or "--help" in parameter.opts:
         return None
     names = ", ".join(parameter.opts)

@@ -1,7 +1,4 @@
-"""State diagrams for the documentation, drawn from the transition tables themselves.
-
-Owns the drawing only, in Mermaid's text form. Invariant: a diagram has exactly the moves of its table.
-"""
+"""Generate Mermaid state diagrams from the transition tables in the code."""
 
 from __future__ import annotations
 
@@ -16,7 +13,7 @@ Move = TypeVar("Move", bound=StrEnum)
 
 
 def diagram(start: State, moves: Mapping[tuple[State, Move], State]) -> str:
-    """The table as a Mermaid state diagram, one arrow for each pair of states, labelled with all of its moves."""
+    """Render a transition table with one arrow per pair of states, labeled with all of its transitions."""
     arrows: dict[tuple[State, State], list[Move]] = {}
     for (state, move), after in moves.items():
         arrows.setdefault((state, after), []).append(move)
@@ -25,10 +22,10 @@ def diagram(start: State, moves: Mapping[tuple[State, Move], State]) -> str:
 
 
 def delivery_diagram() -> str:
-    """The life of a delivery."""
+    """Render the delivery lifecycle."""
     return diagram(lifecycle.DeliveryStatus.PENDING, lifecycle.MOVES)
 
 
 def breaker_diagram() -> str:
-    """The life of a lane's circuit breaker."""
+    """Render the states of an endpoint's circuit breaker."""
     return diagram(circuit_breaker.BreakerState.CLOSED, circuit_breaker.MOVES)

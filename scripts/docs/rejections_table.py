@@ -1,7 +1,4 @@
-"""What the egress policy refuses, as a table for the documentation, made from the policy's own tables.
-
-Owns the table only, in Markdown. Invariant: every reason stands in exactly one row, with every range that has it.
-"""
+"""Generate the table of URLs and addresses that the egress (SSRF) policy rejects, with one row per reason."""
 
 from __future__ import annotations
 
@@ -12,22 +9,24 @@ from relay.domain.egress.policy import NEVER_OPENED, OPENED_FOR_DEVELOPMENT
 from relay.domain.egress.rejection import RefusalReason
 
 _SAID = {
-    RefusalReason.MALFORMED: "white space, control characters, backslashes, bare percent signs,"
-    " `.` and `..` in the path",
-    RefusalReason.TOO_LONG: "a url of more than 2,048 characters",
-    RefusalReason.SCHEME: "every scheme but `https` and, where `RELAY_REQUIRE_HTTPS` is false, `http`",
-    RefusalReason.USERINFO: "anything before an `@`; a header is the place for credentials",
-    RefusalReason.FRAGMENT: "a `#` and what follows",
-    RefusalReason.HOST: "every spelling of an address but the plain one (`127.1`, `0x7f000001`, `2130706433`,"
-    " zone ids), and names that are none",
-    RefusalReason.PORT: "a port that is not in `RELAY_ALLOWED_PORTS`, or is no plain number",
-    RefusalReason.CREDENTIAL: "a Discord webhook's or a Telegram bot's url with its token inside, when it is written;"
-    " see [chats](receivers.md#chats)",
-    RefusalReason.NO_ADDRESS: "a name that leads to no address",
-    RefusalReason.UNREADABLE_ADDRESS: "what a name leads to and cannot be read, or was not judged before",
-    RefusalReason.OWN_ADDRESS: "an address that Relay itself listens on; on an opened loopback, its ports",
+    RefusalReason.MALFORMED: "whitespace, control characters, backslashes, unescaped percent signs,"
+    " and `.` or `..` path segments",
+    RefusalReason.TOO_LONG: "a URL longer than 2,048 characters",
+    RefusalReason.SCHEME: "any scheme but `https`; `http` is allowed if `RELAY_REQUIRE_HTTPS` is false",
+    RefusalReason.USERINFO: "credentials before an `@`; send them in a header instead",
+    RefusalReason.FRAGMENT: "a `#` fragment",
+    RefusalReason.HOST: "non-canonical IP addresses (`127.1`, `0x7f000001`, `2130706433`, zone IDs)"
+    " and invalid hostnames",
+    RefusalReason.PORT: "a port that is not in `RELAY_ALLOWED_PORTS` or is not a plain number",
+    RefusalReason.CREDENTIAL: (
+        "a Discord webhook or Telegram bot URL that contains its token, checked when you save the endpoint; see "
+        "[chats](receivers.md#chats)"
+    ),
+    RefusalReason.NO_ADDRESS: "a hostname that resolves to no address",
+    RefusalReason.UNREADABLE_ADDRESS: "a resolved address that cannot be parsed or was not validated before connecting",
+    RefusalReason.OWN_ADDRESS: "an address that Relay itself listens on; if loopback is allowed, only its own ports",
 }
-"""What is refused for its form, or for whose it is. All other reasons are those of ranges."""
+"""Descriptions of the reasons that are not defined by address ranges."""
 
 FOR_DEVELOPMENT = "`RELAY_ALLOW_PRIVATE_ENDPOINTS`, `RELAY_EGRESS_ALLOW_CIDRS`"
 BY_RANGE = "`RELAY_EGRESS_ALLOW_CIDRS`"
@@ -35,15 +34,15 @@ _OPENED_BY = {
     RefusalReason.SCHEME: "`RELAY_REQUIRE_HTTPS`",
     RefusalReason.PORT: "`RELAY_ALLOWED_PORTS`",
     RefusalReason.OWN_ADDRESS: "`RELAY_ALLOW_PRIVATE_ENDPOINTS`",
-    RefusalReason.METADATA: f"{BY_RANGE} that names the address alone",
+    RefusalReason.METADATA: f"{BY_RANGE} with that exact address",
 }
 
 
 def reference() -> str:
-    """The table as Markdown, in the order in which a url is judged."""
+    """Render the table in the order in which a URL is checked."""
     return "\n".join(
         [
-            "| reason | what is refused | opened by |",
+            "| reason | rejected | allowed by |",
             "|---|---|---|",
             *(f"| `{reason}` | {_what(reason)} | {_opened_by(reason)} |" for reason in RefusalReason),
             "",

@@ -1,7 +1,4 @@
-"""What an endpoint's answer leads to, as a table for the documentation, made from the rulings themselves.
-
-Owns the table only, in Markdown. Invariant: every status and every error stands in exactly one row, that of its ruling.
-"""
+"""Generate the table of how Relay handles each response, by classifying every status code and error."""
 
 from __future__ import annotations
 
@@ -11,32 +8,31 @@ from relay.domain.delivery.outcome import OutcomeReason, Ruling, rule
 from relay.domain.delivery.request import ErrorClass, SendFacts
 
 STATUSES = range(100, 1000)
-"""Every status that three digits can write."""
+"""All three-digit status codes."""
 
 TO = "\N{EN DASH}"
-"""What stands between the first and the last of a range."""
 
 _THEN = {
-    OutcomeReason.ACCEPTED: "acked, whatever becomes of the body",
-    OutcomeReason.NOT_READY: "tried again",
-    OutcomeReason.THROTTLED: "tried again, and everything for this endpoint waits for `Retry-After`",
-    OutcomeReason.SERVER_ERROR: "tried again",
-    OutcomeReason.GONE: "dead letter `permanent_failure`, and the endpoint is disabled until it is resumed",
-    OutcomeReason.REDIRECTED: "dead letter `permanent_failure`; redirects are never followed",
-    OutcomeReason.REJECTED: "dead letter `permanent_failure`",
-    OutcomeReason.ODD_STATUS: "tried again",
-    OutcomeReason.UNREACHABLE: "tried again",
-    OutcomeReason.TLS: "tried again",
-    OutcomeReason.BROKEN_OFF: "tried again",
-    OutcomeReason.TIMED_OUT: "tried again",
-    OutcomeReason.CUT_SHORT: "tried again soon: Relay itself ended the attempt, or lost the process that made it",
-    OutcomeReason.REFUSED: "dead letter `refused`: the egress policy does not allow the address",
-    OutcomeReason.LOCAL: "handed back; no attempt is spent, since nothing left this machine",
+    OutcomeReason.ACCEPTED: "acknowledged, even if reading the body fails",
+    OutcomeReason.NOT_READY: "retried",
+    OutcomeReason.THROTTLED: "retried; all deliveries to this endpoint wait for `Retry-After`",
+    OutcomeReason.SERVER_ERROR: "retried",
+    OutcomeReason.GONE: "dead-lettered as `permanent_failure`; the endpoint is disabled until you resume it",
+    OutcomeReason.REDIRECTED: "dead-lettered as `permanent_failure`; redirects are never followed",
+    OutcomeReason.REJECTED: "dead-lettered as `permanent_failure`",
+    OutcomeReason.ODD_STATUS: "retried",
+    OutcomeReason.UNREACHABLE: "retried",
+    OutcomeReason.TLS: "retried",
+    OutcomeReason.BROKEN_OFF: "retried",
+    OutcomeReason.TIMED_OUT: "retried",
+    OutcomeReason.CUT_SHORT: "retried soon; Relay canceled the attempt or lost the process that made it",
+    OutcomeReason.REFUSED: "dead-lettered as `refused`; the egress policy does not allow the address",
+    OutcomeReason.LOCAL: "requeued without using an attempt, because no request was sent",
 }
 
 
 def reference() -> str:
-    """The table, a row for each reason in the order of `OutcomeReason`."""
+    """Render one row per classification, in the order of `OutcomeReason`."""
     came: dict[Ruling, list[str]] = {}
     for ruling, statuses in _ranges():
         came.setdefault(ruling, []).append(
@@ -48,11 +44,11 @@ def reference() -> str:
         f"| {', '.join(came[ruling])} | {ruling.outcome_class} | `{ruling.reason}` | {_THEN[ruling.reason]} |"
         for ruling in sorted(came, key=lambda ruling: list(OutcomeReason).index(ruling.reason))
     ]
-    return "\n".join(["| what came | class | reason | and then |", "|---|---|---|---|", *rows, ""])
+    return "\n".join(["| status or error | class | reason | action |", "|---|---|---|---|", *rows, ""])
 
 
 def _ranges(statuses: Iterable[int] = STATUSES) -> Iterator[tuple[Ruling, list[int]]]:
-    """Neighbouring statuses of one ruling together."""
+    """Group consecutive status codes that have the same classification."""
     run: list[int] = []
     for status in statuses:
         if run and rule(SendFacts(run[0])) is not rule(SendFacts(status)):

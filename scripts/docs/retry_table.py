@@ -1,7 +1,7 @@
-"""When failed deliveries are tried again, as a table for the documentation, made from the rules themselves.
+"""Generate the table of retry schedules from the retry policies.
 
-Owns the table only, in Markdown. Invariant: it shows what `backoff.next_try` plans where every attempt fails at once,
-every lane is open and chance takes nothing away.
+It shows the delays from `backoff.next_try` when every attempt fails immediately, the endpoint is never blocked, and
+there is no jitter.
 """
 
 from __future__ import annotations
@@ -12,22 +12,22 @@ from itertools import groupby
 from relay.domain.delivery.backoff import DEFAULT, FOR_A_DAY, PRESETS, RetryPolicy, next_try
 
 _MIDDLE = 0.5
-"""The draw that leaves a delay as it is."""
+"""The random value that leaves a delay unchanged."""
 
 _UNITS = (("d", 86_400), ("h", 3600), ("min", 60), ("s", 1))
 
 
 def reference() -> str:
-    """The table: the rule that the settings give by default, then the presets."""
-    chats = ("the default of chats", DEFAULT.overridden(FOR_A_DAY))
-    rules = [("the default", DEFAULT), chats, *((f"`{name}`", policy) for name, policy in PRESETS.items())]
+    """Render the default policies, followed by the presets."""
+    chats = ("default for chat endpoints", DEFAULT.overridden(FOR_A_DAY))
+    rules = [("default", DEFAULT), chats, *((f"`{name}`", policy) for name, policy in PRESETS.items())]
     rows = [_row(name, policy) for name, policy in rules]
-    heads = ("rule", "attempts", "waits between them", "the last one after", "window")
+    heads = ("policy", "attempts", "delays between attempts", "last attempt after", "window")
     return "\n".join([_line(heads), _line("---" for _ in heads).replace(" ", ""), *rows, ""])
 
 
 def waits(policy: RetryPolicy) -> list[float]:
-    """The seconds between the attempts of a generation all of which fail at once."""
+    """Return the seconds between attempts when every attempt fails immediately."""
     planned: list[float] = []
     while (wait := next_try(policy, failed_attempt=len(planned) + 1, age=sum(planned), draw=_MIDDLE)) is not None:
         planned.append(wait)
@@ -35,7 +35,7 @@ def waits(policy: RetryPolicy) -> list[float]:
 
 
 def duration(seconds: float) -> str:
-    """Whole seconds in the two largest units that they fill, for example `1 h 5 min`."""
+    """Format a duration in its two largest units, such as `1 h 5 min`."""
     parts: list[str] = []
     left = round(seconds)
     for unit, size in _UNITS:
@@ -46,7 +46,7 @@ def duration(seconds: float) -> str:
 
 
 def _run(wait: float, times: int) -> str:
-    """The same wait so many times in a row."""
+    """Format a delay that occurs `times` times in a row."""
     return f"{times} times {duration(wait)}" if times > 1 else duration(wait)
 
 
