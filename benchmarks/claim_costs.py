@@ -1,7 +1,6 @@
-"""What a claim costs per row, beside what it costs in a small queue: `python -m benchmarks.claim_costs`.
+"""Compare the per-row cost of claims in large and small queues: `python -m benchmarks.claim_costs`.
 
-Owns the shapes that are compared, all on one server in one run, since only ratios travel. The server waits for the disk
-as in earnest.
+All cases run on one server with durable commits, because only ratios are comparable between machines.
 """
 
 from __future__ import annotations
@@ -28,12 +27,12 @@ BATCH = 300
 CLAIMS = 60
 WARM_UP = 5
 ALLOWED = 1.5
-"""How much more a row may cost than in the small queue."""
+"""Maximum cost per row relative to the small queue."""
 
 
 @dataclass(frozen=True, slots=True)
 class Shape:
-    """A queue: so many rows due in so many lanes; a closed lane has the oldest share of them."""
+    """A queue of due rows spread over endpoints. A paused endpoint has the oldest `paused_share` of the rows."""
 
     title: str
     rows: int
@@ -42,18 +41,17 @@ class Shape:
 
 
 FILLING_SECONDS = 600.0
-"""How long the queue may take to be filled."""
 
-SMALL = Shape("10,000 rows, 100 lanes", 10_000, 100)
+SMALL = Shape("10,000 rows, 100 endpoints", 10_000, 100)
 SHAPES = (
-    Shape("1,000,000 rows, 10,000 lanes, one closed lane has half", 1_000_000, 10_000, 0.5),
-    Shape("500,000 rows, one lane", 500_000, 1),
+    Shape("1,000,000 rows, 10,000 endpoints, half on one paused endpoint", 1_000_000, 10_000, 0.5),
+    Shape("500,000 rows, one endpoint", 500_000, 1),
 )
 
 
 @asynccontextmanager
 async def filled(server: EmbeddedServer, name: str, shape: Shape) -> AsyncIterator[tuple[Queue, Database]]:
-    """A database of its own with that queue in it."""
+    """Create a new database that contains a queue of this shape."""
     host = Server(server.superuser_dsn)
     await host.run(f"create database {name}")
     dsn = host.dsn(name)
@@ -74,7 +72,7 @@ async def filled(server: EmbeddedServer, name: str, shape: Shape) -> AsyncIterat
 
 
 async def cost(queue: Queue, *, batch: int = BATCH, claims: int = CLAIMS) -> tuple[float, float]:
-    """Microseconds per claimed row (the median over claims), and rows per claim."""
+    """Return the median microseconds per claimed row, and the average rows per claim."""
     after, costs, rows = FIRST_LANE, [], 0
     for place in range(claims + WARM_UP):
         began = time.perf_counter()
@@ -88,33 +86,35 @@ async def cost(queue: Queue, *, batch: int = BATCH, claims: int = CLAIMS) -> tup
 
 
 async def measure(server: EmbeddedServer) -> bool:
-    """Print the costs; answers whether each ratio is allowed."""
+    """Print the costs and return whether every ratio is within the limit."""
     fine = True
     smallest = float("inf")
-    # the small queue before and after each other one: the machine's own unrest is seen in their difference
+    # Measure the small queue before and after each large one, so that the differences show the noise.
     for place, shape in enumerate((SMALL, SHAPES[0], SMALL, SHAPES[1], SMALL)):
         claims = 25 if shape is SMALL else CLAIMS
         async with filled(server, f"costs_{place}", shape) as (queue, database):
             row, claimed = await cost(queue, claims=claims)
             began = time.perf_counter()
             async with Health(database).reporting() as reporting:
-                assert reporting is not None, "nobody else is here"
+                assert reporting is not None, "no other process holds the reporting lock"
                 await reporting.measure()
             measured = 1e3 * (time.perf_counter() - began)
         if shape is SMALL:
             smallest = min(smallest, row)
         ratio = row / smallest
         fine = fine and ratio <= ALLOWED
-        print(  # this is what the command is for
-            f"{row:7.1f} µs a row  {ratio:5.2f} x  {claimed:5.0f} rows a claim  {shape.title}"
-            f"  (measuring the queue: {measured:.0f} ms)",
+        print(
+            (
+                f"{row:7.1f} µs/row  {ratio:5.2f} x  {claimed:5.0f} rows/claim  {shape.title}  (queue metrics: "
+                f"{measured:.0f} ms)"
+            ),
             flush=True,
         )
     return fine
 
 
 def main() -> int:
-    """Measure; exit code 1 if a row costs more than it may."""
+    """Run the benchmark. Return 1 if a ratio exceeds the limit."""
     with throwaway_server(settings={}) as server:
         return 0 if asyncio.run(measure(server)) else 1
 

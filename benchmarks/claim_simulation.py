@@ -1,17 +1,17 @@
-"""How many dispatchers one database feeds: `make simulate-claims`, or `python -m benchmarks.claim_simulation`.
+"""Simulate how many dispatchers one database can feed: `make simulate-claims`.
 
-Owns a model of the claims, as small as it can be and still have what decides: the server's cores, the locks of lanes,
-the wake-ups and the pace. Invariant: the same seed gives the same table. What it assumes:
+The model covers the server's cores, endpoint queue locks, wakeups and claim pacing. The same seed produces the same
+table. It assumes:
 
-- The server does one statement per core at a time, and others wait in line; disk, network and planning cost nothing.
-- A claim costs the server `CLAIM_MS` and `ROW_MS` for each row, a record `RECORD_MS` and `RECORDED_MS` for each row,
-  the append of each event `APPEND_MS`, and to ask when something is due `NEXT_DUE_MS`. All of them were counted as
-  processor time (`make bench-scale`, `make bench`).
-- A claim goes on behind the lane where the last one of its dispatcher ended, visits at most 64 lanes that have
-  something due and that no other claim holds, and takes from each its share of the batch; it holds them until it is
-  done. Lanes that are held are passed over, and the next claim comes after 3 ms instead of 10.
-- Events come at random, for lanes by Zipf's law. Each append wakes every dispatcher that is at rest, after 1 ms.
-- A send takes 20 ms; a dispatcher has 512 under way at most, and 50 of each lane.
+- The server runs one statement per core and queues the rest. Disk, network and planning are free.
+- A claim costs `CLAIM_MS` plus `ROW_MS` per row. Recording costs `RECORD_MS` plus `RECORDED_MS` per row. An append
+  costs `APPEND_MS`, and a next-due query costs `NEXT_DUE_MS`. These are CPU times from `make bench-scale` and `make
+  bench`.
+- A claim resumes after the endpoint where its dispatcher's previous claim ended. It locks up to 64 unlocked endpoint
+  queues that have due rows and takes an equal share of the batch from each. If it skips a locked queue, the next claim
+  follows after 3 ms instead of 10.
+- Events arrive at random, with endpoints following Zipf's law. Each append wakes every idle dispatcher after 1 ms.
+- A request takes 20 ms. A dispatcher has at most 512 in flight, and at most 50 per endpoint.
 """
 
 from __future__ import annotations
@@ -34,12 +34,12 @@ BATCH, OPEN_LANES, IN_FLIGHT, PER_LANE = 300, 64, 512, 50
 
 
 Work = Callable[[], tuple[float, Callable[[], None]]]
-"""What a statement does when a core begins with it: answers its cost in milliseconds and what is then done."""
+"""A statement. Called when a core starts it, it returns its cost in milliseconds and a completion callback."""
 
 
 @dataclass(frozen=True, slots=True)
 class Case:
-    """So many dispatchers on a server of so many cores, which get so many events a second for so many lanes."""
+    """The parameters of one simulation. `rate` is in events per second."""
 
     dispatchers: int
     cores: int
@@ -48,12 +48,12 @@ class Case:
     seconds: float
     seed: int = 1
     woken: bool = True
-    """Whether each append wakes every dispatcher, or (as a broker does) the one that gets the work."""
+    """Whether an append wakes every idle dispatcher, or only one, as with a broker."""
 
 
 @dataclass(slots=True)
 class Dispatcher:
-    """What one process knows: where its next claim begins, what it has under way."""
+    """A dispatcher's claim cursor and in-flight deliveries."""
 
     after: int = -1
     under_way: Counter[int] = field(default_factory=Counter)
@@ -66,7 +66,7 @@ class Dispatcher:
 
 @dataclass(slots=True)
 class Seen:
-    """What came of it."""
+    """The totals of one simulation."""
 
     delivered: int = 0
     waited_ms: list[float] = field(default_factory=list)
@@ -77,7 +77,7 @@ class Seen:
 
 
 class Simulation:
-    """One run; times are milliseconds."""
+    """A discrete-event simulation. Times are in milliseconds."""
 
     def __init__(self, case: Case) -> None:
         self.case, self.seen, self.now = case, Seen(), 0.0
@@ -92,7 +92,7 @@ class Simulation:
         self._fleet = [Dispatcher() for _ in range(case.dispatchers)]
 
     def run(self) -> Seen:
-        """Play all of it."""
+        """Run the simulation to the end."""
         self._arrive()
         while self._events and self._events[0][0] < 1000.0 * self.case.seconds:
             self.now, _, happen = heapq.heappop(self._events)
@@ -103,7 +103,7 @@ class Simulation:
         heapq.heappush(self._events, (self.now + ms, next(self._numbers), happen))
 
     def _serve(self, work: Work) -> None:
-        """Have a core of the server do this, as soon as one is free."""
+        """Run a statement as soon as a core is free."""
         if self._free:
             self._begin(work)
         else:
@@ -150,7 +150,7 @@ class Simulation:
         self._serve(work)
 
     def _pick(self, by: Dispatcher) -> tuple[dict[int, list[float]], bool]:
-        """What a claim takes: its share from each of the lanes behind the last one; and whether any was held."""
+        """Return the rows that a claim takes from each endpoint, and whether it found a locked queue."""
         lanes = sorted(self._due, key=lambda lane: (lane <= by.after, lane))
         contended = any(lane in self._held for lane in lanes[: 8 * OPEN_LANES])
         opened = [lane for lane in lanes if lane not in self._held and by.under_way[lane] < PER_LANE][:OPEN_LANES]
@@ -190,7 +190,7 @@ class Simulation:
         self._after(0.0 if rows >= BATCH else max(0.0, began + pause - self.now), lambda: self._claim(by))
 
     def _rest(self, by: Dispatcher) -> None:
-        """Rest, unless something came meanwhile, of which the wake-up was for nobody."""
+        """Go idle, unless an event arrived during the query and its wakeup was missed."""
         by.rests = not self._due
         if not by.rests:
             self._after(PACE_MS, lambda: self._claim(by))
@@ -205,13 +205,13 @@ class Simulation:
 
 
 def percentile(values: list[float], share: float) -> float:
-    """The value that so much of them does not exceed; 0 of none."""
+    """Return the value at a quantile, or 0 if there are no values."""
     ordered = sorted(values)
     return ordered[min(len(ordered) - 1, int(share * len(ordered)))] if ordered else 0.0
 
 
 def row(case: Case) -> str:
-    """A row of the table."""
+    """Simulate a case and format its table row."""
     seen = Simulation(case).run()
     rows = len(seen.waited_ms)
     return (
@@ -224,9 +224,9 @@ def row(case: Case) -> str:
 
 
 HEAD = (
-    "| dispatchers | cores | events/s | an append wakes | delivered/s | rows a claim | claims in vain | claims that met"
-    " another | due to claimed p50, ms | p99, ms | server busy |\n|" + "---|" * 11
-)
+    "| dispatchers | cores | events/s | an append wakes | delivered/s | rows per claim | empty claims | "
+    "contended claims | due to claimed p50, ms | p99, ms | server busy |\n|"
+) + "---|" * 11
 
 
 def main() -> int:
@@ -236,10 +236,10 @@ def main() -> int:
     parser.add_argument("--seconds", type=float, default=4.0)
     parser.add_argument("--seed", type=int, default=1)
     asked = parser.parse_args()
-    print(HEAD)  # this is what the command is for
+    print(HEAD)
     for dispatchers, cores, rate, woken in CASES:
         case = Case(dispatchers, cores, rate, asked.lanes, asked.seconds, asked.seed, woken)
-        print(row(case), flush=True)  # likewise
+        print(row(case), flush=True)
     return 0
 
 
@@ -256,7 +256,7 @@ CASES = (
     (100, 32, 5_000.0, False),
     (100, 32, 20_000.0, False),
 )
-"""Dispatchers, cores, events per second, and whether an append wakes everybody."""
+"""Dispatchers, cores, events per second, and whether an append wakes all dispatchers."""
 
 
 if __name__ == "__main__":

@@ -1,9 +1,8 @@
-"""What the console costs: `make bench-console`, or `python -m benchmarks.console`.
+"""Measure the console against its two performance budgets: `make bench-console`.
 
-Owns the two budgets and how they are measured. A page is asked for over HTTP as a browser does, on a Relay that has
-delivered a million times and in which something goes on; ten live pages are open in a real browser, and what they cost
-is the processor time of the gateway's processes, beside the same seconds without them. Then the pages that show
-events are asked for again, when each event is owed to hundreds of endpoints.
+Page latency is measured over HTTP on an active Relay with a million past deliveries. The cost of ten live pages, open
+in a real browser, is the gateway's CPU time with them minus its CPU time without them. Finally, the event pages are
+measured again with events that go to hundreds of endpoints.
 """
 
 from __future__ import annotations
@@ -35,7 +34,7 @@ from tests.support.scene import Scene, scene_of_its_own
 
 PAGE_MS = 100.0
 LIVE_SHARE = 0.02
-"""Of one core."""
+"""The fraction of one core that the live pages may use."""
 
 DAYS = 20
 TIMES = 20
@@ -56,7 +55,7 @@ LISTS = (
     "/console/dead-letters/redrive?type=invoice.paid",
     "/console/dead-letters/redrive?type=nobody.ever.sent.this",
 )
-"""Pages whose cost depends on what is sought: much, little, and nothing among a million."""
+"""Pages whose cost depends on the filter, which matches many, few or none of a million rows."""
 
 _DEAD = """
 with died as (
@@ -70,31 +69,30 @@ update receipts r set acked = 0, outcome = null, closed_at = null from died wher
 
 
 def say(line: str) -> None:
-    """A line for whoever watches."""
-    print(line, flush=True)  # this is what the command is for
+    print(line, flush=True)
 
 
 @dataclass(frozen=True, slots=True)
 class Timed:
-    """A page and how long it took, each time, in milliseconds."""
+    """A page's response times in milliseconds."""
 
     url: str
     ms: Sequence[float]
 
     @property
     def p95(self) -> float:
-        """Of twenty, the slowest but one."""
+        """Return the 95th percentile, which is the second slowest of twenty."""
         return sorted(self.ms)[max(0, round(len(self.ms) * 0.95) - 1)]
 
     def row(self) -> str:
-        """One line of the table."""
+        """Format the table row."""
         ordered = sorted(self.ms)
         verdict = "" if self.p95 < PAGE_MS else "  over budget"
         return f"{self.url[:64]:64} {ordered[len(ordered) // 2]:8.1f} {self.p95:8.1f} {ordered[-1]:8.1f}{verdict}"
 
 
 async def fill(scene: Scene, deliveries: int, *, one_dead_in: int) -> None:
-    """So many deliveries in the days before today, some of which are dead letters."""
+    """Create past deliveries, some of them dead letters."""
     assert scene.installation.dsn is not None
     database = await Database.connect(scene.installation.dsn, name="relay budget", size=1, within=300.0)
     try:
@@ -110,7 +108,7 @@ async def fill(scene: Scene, deliveries: int, *, one_dead_in: int) -> None:
 
 
 def fan_out(scene: Scene) -> list[str]:
-    """Events for many endpoints, which are paused: what stays owed costs most. Answers the pages that show them."""
+    """Send events to many paused endpoints, since pending deliveries cost the most. Return the pages that show them."""
     for number in range(WIDE_ENDPOINTS):
         endpoint = scene.endpoint(f"wide-{number}", scene.nowhere, event_types=["news.published"])
         scene.call("POST", f"/v1/endpoints/{endpoint}/pause")
@@ -120,7 +118,7 @@ def fan_out(scene: Scene) -> list[str]:
 
 
 def known_urls(scene: Scene) -> Iterator[str]:
-    """A page of each route, each receipt there is, and the lists that seek something."""
+    """Yield one URL per route, every receipt's URL, and the filtered lists."""
     known = patterns()
     for pattern in known:
         if pattern != "/console/sign-in":
@@ -129,7 +127,7 @@ def known_urls(scene: Scene) -> Iterator[str]:
 
 
 async def session_of(scene: Scene, browser: Browser) -> str:
-    """The cookie of somebody who has signed in."""
+    """Sign in and return the session cookie."""
     async with watched(browser, scene.gateway.url) as watch:
         page = await watch.context.new_page()
         await sign_in(page, scene.admin)
@@ -139,7 +137,7 @@ async def session_of(scene: Scene, browser: Browser) -> str:
 
 
 async def time_pages(scene: Scene, cookie: str, pages: Iterable[str]) -> list[Timed]:
-    """Ask for each page, over one connection that stays."""
+    """Time each page over one keep-alive connection."""
     say(f"{'ms per page, 20 times each':64} {'p50':>8} {'p95':>8} {'max':>8}")
     found = []
     async with httpx.AsyncClient(
@@ -166,7 +164,7 @@ async def _time(client: httpx.AsyncClient, url: str) -> float:
 
 @asynccontextmanager
 async def live(scene: Scene, browser: Browser, pages: Sequence[str]) -> AsyncIterator[None]:
-    """Have these pages open, each in a browser profile of its own. Raises `AssertionError` if one is not live."""
+    """Keep each page open in its own browser profile. Raise `AssertionError` if one does not update live."""
     async with AsyncExitStack() as stack:
         for url in pages:
             watch = await stack.enter_async_context(watched(browser, scene.gateway.url))
@@ -183,7 +181,7 @@ async def live(scene: Scene, browser: Browser, pages: Sequence[str]) -> AsyncIte
 
 
 def _requests_of(page: Page) -> list[Request]:
-    """What the page asks for, from now on."""
+    """Return a list that collects the page's requests from now on."""
     seen: list[Request] = []
 
     def see(request: Request) -> None:
@@ -194,7 +192,7 @@ def _requests_of(page: Page) -> list[Request]:
 
 
 async def spend(scene: Scene, seconds: float, *, every: float | None) -> float:
-    """The share of a core that the gateway takes, with an event so often."""
+    """Return the fraction of a core that the gateway uses while an event is sent every `every` seconds."""
     root = scene.gateway.pid
     before, began = tree_seconds(root), time.monotonic()
     while (now := time.monotonic()) < began + seconds:
@@ -205,12 +203,12 @@ async def spend(scene: Scene, seconds: float, *, every: float | None) -> float:
 
 
 async def measure_live(scene: Scene, browser: Browser, seconds: float) -> bool:
-    """Whether ten live pages are cheap enough, while nothing goes on and while an event comes in each second."""
+    """Return whether ten live pages stay within budget, both when idle and at one event per second."""
     looked_at = ["/console/", "/console/tail", f"/console/receipts/{scene.receipts['retried']}"]
     pages = [looked_at[number % len(looked_at)] for number in range(LIVE_PAGES)]
     is_cheap = True
     say(f"\n{'share of a core, gateway':40} {'without':>8} {'with':>8} {'cost':>8}")
-    for title, every in (("nothing goes on", None), ("an event each second", 1.0)):
+    for title, every in (("idle", None), ("one event per second", 1.0)):
         without = await spend(scene, seconds, every=every)
         async with live(scene, browser, pages):
             beside = await spend(scene, seconds, every=every)
@@ -222,22 +220,22 @@ async def measure_live(scene: Scene, browser: Browser, seconds: float) -> bool:
 
 
 async def run(scene: Scene, deliveries: int, seconds: float) -> bool:
-    """Measure; answers whether both budgets are kept."""
+    """Run the measurements and return whether both budgets are met."""
     began = time.monotonic()
     await fill(scene, deliveries, one_dead_in=100)
-    say(f"{deliveries:,} deliveries in {DAYS} days, one in 100 a dead letter: {time.monotonic() - began:.0f} s\n")
+    say(f"created {deliveries:,} deliveries over {DAYS} days, 1% dead-lettered, in {time.monotonic() - began:.0f} s\n")
     with tempfile.TemporaryDirectory(prefix="relay-browser-") as home:
         async with running(find_browser(Path(home)), Path(home)) as browser:
             cookie = await session_of(scene, browser)
             timed = await time_pages(scene, cookie, known_urls(scene))
             is_cheap = await measure_live(scene, browser, seconds)
-    say(f"\n{WIDE_EVENTS} events more, each owed to {WIDE_ENDPOINTS} endpoints")
+    say(f"\n{WIDE_EVENTS} more events, each to {WIDE_ENDPOINTS} endpoints")
     timed += await time_pages(scene, cookie, await asyncio.to_thread(fan_out, scene))
     return is_cheap and all(each.p95 < PAGE_MS for each in timed)
 
 
 def main() -> int:
-    """Measure; exit code 1 if a budget is missed."""
+    """Run the benchmark. Return 1 if a budget is exceeded."""
     parser = argparse.ArgumentParser(prog="python -m benchmarks.console")
     parser.add_argument("--deliveries", type=int, default=1_000_000)
     parser.add_argument("--seconds", type=float, default=30.0)

@@ -1,9 +1,7 @@
-"""Costs that stay flat: `make bench-flat`, or `python -m benchmarks.flat`, `--only NAME` for one case.
+"""Check that the cost per delivery stays flat at scale: `make bench-flat`. Use `--only NAME` to run one case.
 
-Owns the order of the measurements, the table and the verdicts; the cases are `flat_cases`'. A case is drained in turns
-with the plain one: two servers are made ready, and dispatchers drain so much of what the one owes, then of what the
-other does, round by round. Invariant: a ratio is of two drains one after the other, and of all rounds the middle one
-counts.
+Each case from `flat_cases` and the plain case get their own server and are drained alternately. Each ratio compares two
+consecutive drains, and the median over all rounds is reported.
 """
 
 from __future__ import annotations
@@ -37,23 +35,23 @@ WORKERS = 2
 LIMIT_SECONDS = 300.0
 HORIZON = "horizon"
 MOST_PER_SECOND = 14_000
-"""More than that are not delivered, so a backlog of so many for each second lasts."""
+"""An upper bound on the delivery rate, used to size a backlog that lasts for the whole measurement."""
 REST = 0.15
-"""Of the rows of a round, so many more are owed: neither the start nor the end of a drain is measured."""
+"""Extra rows per round, as a fraction, so that neither the start nor the end of a drain is measured."""
 TRUSTING = ROOT / "tests" / "support" / "trusting"
 NOTE = (
-    "ratio: processor time over the plain case's; with a floor of its own, the plain case's share of its floor over it"
+    "ratio: CPU time relative to the plain case; for a case with its own client baseline, the plain case's "
+    "fraction of its baseline divided by this case's"
 )
 
 
 def say(line: str) -> None:
-    """A line for whoever watches."""
-    print(line, flush=True)  # this is what the command is for
+    print(line, flush=True)
 
 
 @dataclass(frozen=True, slots=True)
 class Drained:
-    """What a drain came to: deliveries per second, and µs of processor time and bytes of log for each."""
+    """A drain's deliveries per second, with the CPU microseconds and WAL bytes per delivery."""
 
     rate: float
     dispatcher_us: float
@@ -63,20 +61,22 @@ class Drained:
 
     @property
     def processor_us(self) -> float:
-        """Of dispatcher and PostgreSQL."""
+        """Return the combined CPU time of the dispatcher and PostgreSQL."""
         return self.dispatcher_us + self.postgres_us
 
 
 @dataclass(frozen=True, slots=True)
 class Round:
-    """One turn of each."""
+    """One drain of the plain case and one of the case under test."""
 
     plain: Drained
     case: Drained
 
     def ratio(self, case: Case) -> float:
-        """What is judged: what a delivery costs over what a plain one does; where the bare client has a floor of its
-        own, the share of that which is reached, over the plain one's."""
+        """Return the CPU cost per delivery relative to the plain case.
+
+        If the case has its own client baseline, compare the fractions of the baselines that were reached instead.
+        """
         if case.own_floor and self.case.floor and self.plain.floor:
             return (self.plain.rate / self.plain.floor) / (self.case.rate / self.case.floor)
         return self.case.processor_us / self.plain.processor_us
@@ -84,7 +84,7 @@ class Round:
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """A line of the table."""
+    """A row of the results table."""
 
     name: str
     rate: float
@@ -98,11 +98,11 @@ class Row:
 
     @property
     def met(self) -> bool:
-        """Whether the case costs as little as wanted."""
+        """Return whether the ratio is within the limit."""
         return self.ratio <= self.wanted
 
     def text(self) -> str:
-        """For a person."""
+        """Format the row."""
         costs = (self.dispatcher_us, self.postgres_us, self.wal_bytes, self.us_per_kib)
         numbers = "".join(f"{'-' if each is None else format(each, ',.1f'):>12}" for each in costs)
         judged = f"{self.rate_ratio:10.2f}{self.ratio:10.2f}{self.wanted:10.2f}  {'met' if self.met else 'missed'}"
@@ -110,13 +110,13 @@ class Row:
 
 
 WIDTH = 48
-HEAD = f"{'':{WIDTH}}{'per second':>12}{'dispatcher':>12}{'PostgreSQL':>12}{'log bytes':>12}{'per KiB':>12}" + "".join(
-    f"{each:>10}" for each in ("of plain", "ratio", "wanted")
+HEAD = f"{'':{WIDTH}}{'per second':>12}{'dispatcher':>12}{'PostgreSQL':>12}{'WAL bytes':>12}{'per KiB':>12}" + "".join(
+    f"{each:>10}" for each in ("vs. plain", "ratio", "limit")
 )
 
 
 def rows(case: Case, rounds: list[Round]) -> list[Row]:
-    """The lines of a case: the plain drains beside it, and its own."""
+    """Return the table rows of a case and of the plain drains that it is compared with."""
 
     def row(name: str, of: Case, drained: list[Drained], rate_ratio: float, ratio: float, wanted: float) -> Row:
         return Row(
@@ -132,14 +132,14 @@ def rows(case: Case, rounds: list[Round]) -> list[Row]:
     rate = statistics.median(each.case.rate / each.plain.rate for each in rounds)
     ratio = statistics.median(each.ratio(case) for each in rounds)
     return [
-        row(f"plain, beside {case.name}", PLAIN, [each.plain for each in rounds], 1.0, 1.0, 1.0),
+        row(f"plain, for {case.name}", PLAIN, [each.plain for each in rounds], 1.0, 1.0, 1.0),
         row(f"{case.name}: {case.title}", case, [each.case for each in rounds], rate, ratio, case.wanted),
     ]
 
 
 @dataclass(frozen=True, slots=True)
 class Side:
-    """An installation made ready for a case, its sink, and who vouches for that if it speaks TLS."""
+    """A case's environment and sink, with the sink's CA certificate if it uses TLS."""
 
     case: Case
     ground: Installation
@@ -149,7 +149,7 @@ class Side:
     authority: Path | None
 
     async def prepare(self) -> None:
-        """Endpoints that have answered, whatever the case has beside, and nothing of that left to be written back."""
+        """Create the case's data, deliver once to each endpoint, and run a checkpoint to flush the setup's writes."""
         began = time.monotonic()
         await prepare(self.case, self.ground, self.database, self.url)
         with self.ground.dispatcher(WORKERS) as dispatcher:
@@ -160,7 +160,7 @@ class Side:
         say(f"{self.case.name} is ready after {time.monotonic() - began:.0f} s")
 
     async def turn(self, *, floor: bool) -> Drained:
-        """Drain as many rows as the case says; with `floor`, after the bare client has sent as many."""
+        """Drain the case's rows. With `floor`, first measure the HTTP client alone with as many requests."""
         bare = None
         if floor:
             bare = await bare_client(
@@ -183,18 +183,18 @@ class Side:
         )
 
     async def _arrived(self, number: int, dispatcher: Child) -> int:
-        """Wait until so many requests have come to the sink; answers how many had."""
+        """Wait until the sink has received at least `number` requests, and return its count."""
         ends = time.monotonic() + LIMIT_SECONDS
         while (arrived := int(self.sink.ask()["requests"])) < number:
             if dispatcher.process.poll() is not None or time.monotonic() > ends:
-                raise RuntimeError(f"{self.case.name}: {arrived:,} of {number:,} deliveries arrived, then no more")
+                raise RuntimeError(f"{self.case.name}: deliveries stopped after {arrived:,} of {number:,}")
             await asyncio.sleep(0.05)
         return arrived
 
 
 @contextlib.asynccontextmanager
 async def side(case: Case) -> AsyncIterator[Side]:
-    """An installation of its own for the case."""
+    """Start a temporary environment for the case."""
     with installation(lambda _: None) as ground, contextlib.ExitStack() as stack:
         authority = None
         if case.tls:
@@ -214,12 +214,12 @@ async def side(case: Case) -> AsyncIterator[Side]:
 
 
 def trusting(authority: Path) -> AbstractContextManager[object]:
-    """Relay's processes that are started inside the block trust this authority, as if it were the system's."""
+    """Make Relay processes started in the block trust this certificate authority as if it were the system's."""
     return patch.dict(os.environ, {"TRUSTED_AUTHORITY": str(authority), "PYTHONPATH": str(TRUSTING)})
 
 
 async def measure(case: Case, plain: Case, number: int) -> list[Row]:
-    """The lines of a case, after so many rounds."""
+    """Measure a case for `number` rounds and return its table rows."""
     async with side(plain) as beside, side(case) as special:
         await beside.prepare()
         await special.prepare()
@@ -228,29 +228,29 @@ async def measure(case: Case, plain: Case, number: int) -> list[Row]:
             plain_turn = await beside.turn(floor=case.own_floor)
             case_turn = await special.turn(floor=case.own_floor)
             rounds.append(Round(plain_turn, case_turn))
-            say(f"{case.name}: plain {plain_turn}, it {case_turn}")
+            say(f"{case.name}: plain {plain_turn}, case {case_turn}")
     return rows(case, rounds)
 
 
 async def measure_horizon(share: float) -> list[Row]:
-    """The line of an old snapshot, by its own measurement."""
+    """Run the old-snapshot benchmark and return its table row."""
     usual, pinned = 30.0 * share, 130.0 * share
-    # a sample is over before the next one is thought of
+    # Each of the three phases can overrun by one sample.
     seconds = horizon.WARM_UP_SECONDS + 2 * usual + pinned + 3 * horizon.SAMPLE_SECONDS
     plan = horizon.Plan(min(horizon.EVENTS, int(MOST_PER_SECOND * seconds)), 10, usual, pinned)
     with installation(lambda _: None) as ground:
         left = await horizon.measure(plan, ground)
-    title = f"{HORIZON}: a snapshot kept for {plan.pinned_seconds:.0f} s"
+    title = f"{HORIZON}: a snapshot held for {plan.pinned_seconds:.0f} s"
     return [Row(title, left.pinned, None, None, None, None, left.share, 1 / left.share, 1 / horizon.WANTED)]
 
 
 def main() -> int:
-    """Measure; exit code 1 if a case costs more than wanted."""
+    """Run the benchmark. Return 1 if a case exceeds its limit."""
     names = [*(case.name for case in CASES), HORIZON]
     parser = argparse.ArgumentParser(prog="python -m benchmarks.flat")
-    parser.add_argument("--only", choices=names, action="append", help="a case (may be given several times)")
+    parser.add_argument("--only", choices=names, action="append", help="case to run; repeatable")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--share", type=float, default=1.0, help="of all rows, to try the measurement itself")
+    parser.add_argument("--share", type=float, default=1.0, help="fraction of the rows to use, for a quick trial run")
     asked = parser.parse_args()
     table: list[Row] = []
     try:

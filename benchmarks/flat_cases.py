@@ -1,7 +1,6 @@
-"""The cases of `make bench-flat`: what is special about each, and how an installation comes to be like that.
+"""The cases of `make bench-flat`, and the setup of their data.
 
-Owns the sizes. Everything is owed as an append would have left it. Invariant: the plain case and each other one differ
-in what the case is about, and in nothing else.
+Rows are created as an append would create them. Each case differs from the plain case in only one respect.
 """
 
 from __future__ import annotations
@@ -20,26 +19,27 @@ from tests.store import bulk
 from tests.support import past
 
 FLAT = 1.5
-"""How much more a delivery may cost than a plain one, as for claims."""
+"""Maximum cost per delivery relative to the plain case. Claims have the same limit."""
 
 SAME_SHARE = 1.25
-"""How much smaller than the plain case's the share of a floor may be that is reached."""
+"""Maximum factor by which a case may reach less of its client baseline than the plain case does."""
 
 DAYS = 28
-"""Days of history: all of them younger than what retention takes away."""
+"""Days of history, all within the retention period."""
 
 WITHIN_SECONDS = 600.0
 
 NO_TIME = timedelta()
-"""All that is owed in a round is due now, as what is appended is: behind what was taken before."""
+"""A round's deliveries are due immediately, like newly appended ones, so they sort after those already claimed."""
 
 
 @dataclass(frozen=True, slots=True)
 class Case:
-    """So many `rows` are drained in each round, to so many endpoints. Besides, so many deliveries are `due` all the
-    while, and so many lie behind, of days that are over.
+    """A benchmark case.
 
-    With `own_floor`, the bare client is slower too: what is judged then is which share of that is reached.
+    Each round drains `rows` deliveries. `due` more deliveries stay due throughout, and `history` more are from past
+    days. With `own_baseline`, the HTTP client alone is also slower, so the case is rated by the fraction of that rate
+    it reaches.
     """
 
     name: str
@@ -55,7 +55,7 @@ class Case:
     wanted: float = FLAT
 
     def smaller(self, share: float) -> Case:
-        """The same with this share of all rows, for whoever tries out the measurement itself."""
+        """Return a copy with a fraction of the rows, for a quick trial run."""
         rows = max(self.fan_out, int(self.rows * share))
         return replace(self, rows=rows, due=int(self.due * share), history=int(self.history * share))
 
@@ -63,16 +63,16 @@ class Case:
 PLAIN = Case("plain", "10 endpoints, payloads of 300 bytes")
 CASES = (
     Case("due", "1,000,000 rows due", due=1_000_000),
-    Case("history", "10,000,000 events in 28 days behind", history=10_000_000),
+    Case("history", "10,000,000 events in 28 days of history", history=10_000_000),
     Case("endpoints", "10,000 endpoints", rows=80_000, endpoints=10_000),
-    Case("fan-out", "1,000 deliveries to a receipt", endpoints=1_000, fan_out=1_000),
+    Case("fan-out", "1,000 deliveries per receipt", endpoints=1_000, fan_out=1_000),
     Case("payload", "payloads of 100 KiB", rows=4_000, payload_bytes=102_400, own_floor=True, wanted=SAME_SHARE),
     Case("tls", "receivers with TLS", tls=True, own_floor=True, wanted=SAME_SHARE),
 )
 
 
 async def prepare(case: Case, ground: Installation, database: Database, url: str) -> None:
-    """Endpoints that are owed an event each, and what else there is in this case."""
+    """Create the endpoints with one pending event each, and the case's history and standing backlog."""
     await ground.fill(url, Shape(case.endpoints, case.endpoints, 300))
     today = datetime.now(UTC).date()
     for days in range(DAYS if case.history else 0):
@@ -86,7 +86,7 @@ async def prepare(case: Case, ground: Installation, database: Database, url: str
 
 
 async def owe(case: Case, database: Database, rows: int) -> None:
-    """Owe so many deliveries more."""
+    """Add `rows` pending deliveries."""
     async with database.connection() as connection:
         to = await lanes(connection)
         if case.fan_out == 1:
@@ -97,12 +97,12 @@ async def owe(case: Case, database: Database, rows: int) -> None:
 
 
 async def lanes(connection: Connection) -> list[UUID]:
-    """The endpoints there are."""
+    """Return the IDs of all endpoints that have not been removed."""
     return [row[0] for row in await connection.fetch("select id from endpoints where removed_at is null order by id")]
 
 
 def odd_payload(size: int) -> bytes:
-    """So many bytes of text that compress as little as a digest does: to half."""
+    """Return `size` bytes of hex digests, which compress only to about half."""
     digests, length = [], 0
     while length < size:
         digests.append(hashlib.sha256(length.to_bytes(8, "big")).hexdigest())

@@ -1,7 +1,7 @@
-"""What an event costs the server on its way: `make bench-scale`, or `python -m benchmarks.flow`.
+"""Measure the database cost of each stage of an event: `make bench-scale`, or `python -m benchmarks.flow`.
 
-Owns the counting of log, transactions, connections and processor time while events are appended, drained and posted one
-by one, and that of wake-ups by the number of those who listen.
+It counts WAL, transactions, connections and CPU time for batched appends, a drain and a steady load, and measures the
+cost of a wakeup by the number of listeners.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from relay.tools.loadtest.scenarios.steady import Load, measure
 EVENTS, ENDPOINTS, PAYLOAD_BYTES = 20_000, 20, 300
 RATE, STEADY_SECONDS = 200.0, 10.0
 DISPATCHERS = (1, 8)
-"""Workers; what each of them starts with is counted as well."""
+"""Dispatcher worker counts. Their startup cost is included."""
 LISTENERS = (1, 50)
 NOTICES = 500
 _NOW = """
@@ -42,20 +42,19 @@ where datname = current_database() and application_name like $1 and backend_type
 
 
 def say(line: str) -> None:
-    """A line for whoever watches."""
-    print(line, flush=True)  # this is what the command is for
+    print(line, flush=True)
 
 
 @dataclass(slots=True)
 class Counted:
-    """What was spent inside a block."""
+    """The WAL bytes, transactions and CPU seconds used inside a block."""
 
     log: int = 0
     transactions: int = 0
     seconds: float = 0.0
 
     def row(self, title: str, number: int) -> str:
-        """A row of the table, for one of so many."""
+        """Format a table row with the usage per item."""
         return (
             f"| {title} | {self.log / number:,.0f} | {self.transactions / number:.3f} |"
             f" {1e6 * self.seconds / number:.0f} |"
@@ -64,22 +63,22 @@ class Counted:
 
 @contextlib.asynccontextmanager
 async def counting(ground: Installation, looking: asyncpg.Connection) -> AsyncIterator[Counted]:
-    """Count what the server spends inside the block."""
+    """Measure the database's usage inside the block."""
     counted = Counted()
-    # statistics of others come within a second
+    # Other backends publish their statistics within a second.
     await asyncio.sleep(1.5)
     before, spent = await looking.fetchrow(_NOW), ground.postgres_seconds()
     yield counted
     await asyncio.sleep(1.5)
     after = await looking.fetchrow(_NOW)
     assert before is not None, "each database has a row"
-    assert after is not None, "likewise"
+    assert after is not None, "each database has a row"
     counted.log, counted.transactions = (int(after[each] - before[each]) for each in ("log", "transactions"))
     counted.seconds = ground.postgres_seconds() - spent
 
 
 async def drained(ground: Installation, looking: asyncpg.Connection) -> int:
-    """Wait until nothing is owed; answers how many connections a dispatcher had at most."""
+    """Wait until the backlog is empty, and return the dispatcher's peak connection count."""
     most, ends = 0, time.monotonic() + 120.0
     while await ground.owed():
         most = max(most, await looking.fetchval(_CONNECTIONS, "relay dispatcher%"))
@@ -90,7 +89,7 @@ async def drained(ground: Installation, looking: asyncpg.Connection) -> int:
 
 
 async def flow(ground: Installation) -> list[str]:
-    """Rows of the table: of appends in groups, of a drain, of posts one by one."""
+    """Return the table rows for batched appends, a drain and steady loads."""
     looking = await asyncpg.connect(ground.dsn)
     try:
         await ground.migrate()
@@ -98,19 +97,19 @@ async def flow(ground: Installation) -> list[str]:
         with child("relay.tools.loadtest.sink") as sink:
             async with counting(ground, looking) as appended:
                 await ground.fill(sink_url(sink), Shape(EVENTS, ENDPOINTS, PAYLOAD_BYTES))
-            rows.append(appended.row("an event appended, in groups of 500", EVENTS))
+            rows.append(appended.row("an event appended in batches of 500", EVENTS))
             async with counting(ground, looking) as sent:
                 with ground.dispatcher(1):
                     connections = await drained(ground, looking)
-            rows.append(sent.row("a delivery of a backlog: claim, send, record", EVENTS))
-        say(f"a dispatcher had {connections} connections at most")
+            rows.append(sent.row("a backlog delivery: claim, send, record", EVENTS))
+        say(f"peak connections per dispatcher: {connections}")
         for table in await looking.fetch(_VERSIONS):
             each, hot = table["updated"] / EVENTS, table["hot"] / max(table["updated"], 1)
-            say(f"{table['relname']}: {each:.2f} updates a delivery, {hot:.0%} of them in place (HOT)")
+            say(f"{table['relname']}: {each:.2f} updates per delivery, {hot:.0%} of them HOT")
         for dispatchers in DISPATCHERS:
             async with counting(ground, looking) as steady:
                 await measure(Load(RATE, STEADY_SECONDS, 1, PAYLOAD_BYTES, 1, dispatchers), ground)
-            title = f"an event at {RATE:.0f}/s from its post to its ack, dispatchers: {dispatchers}"
+            title = f"an event at {RATE:.0f}/s from ingest to ack, dispatchers: {dispatchers}"
             rows.append(steady.row(title, int(RATE * STEADY_SECONDS)))
         return rows
     finally:
@@ -118,7 +117,7 @@ async def flow(ground: Installation) -> list[str]:
 
 
 async def wakeups(ground: Installation) -> list[str]:
-    """Rows of the table: what a wake-up costs the server, by how many listen."""
+    """Return the table rows for the cost of a wakeup by the number of listeners."""
     rows = []
     for listeners in LISTENERS:
         heard = [await asyncpg.connect(ground.dsn) for _ in range(listeners)]
@@ -134,20 +133,20 @@ async def wakeups(ground: Installation) -> list[str]:
         finally:
             for each in (*heard, teller):
                 await each.close()
-        rows.append(f"| a wake-up that {listeners} hear | | 1 | {1e6 * spent / NOTICES:.0f} |")
+        rows.append(f"| a wakeup, listeners: {listeners} | | 1 | {1e6 * spent / NOTICES:.0f} |")
     return rows
 
 
 async def count() -> list[str]:
-    """All rows."""
+    """Run all measurements and return the table rows."""
     with installation(say) as ground:
         return [*await flow(ground), *await wakeups(ground)]
 
 
 def main() -> int:
-    """Count and print the table."""
+    """Run the benchmark and print the table."""
     rows = asyncio.run(count())
-    say("| | bytes of log | transactions | µs of the server's processor |\n|---|---|---|---|")
+    say("| | WAL bytes | transactions | database CPU, µs |\n|---|---|---|---|")
     say("\n".join(rows))
     return 0
 

@@ -1,10 +1,8 @@
-"""A guard against getting slower: `make bench-check` and `make bench-baseline`, or `python -m benchmarks.guard`.
+"""Detect performance regressions: `make bench-check`. `make bench-baseline` records `baseline.json`.
 
-Owns which ratios are compared, by how much each may be worse, and the baseline, `baseline.json` beside this file.
-Microseconds differ from machine to machine and from hour to hour; what travels is how much more than its floor a part
-takes, both measured in one run, and what is counted. How much worse a ratio may be is measured as well: as much as the
-worst of the runs that made the baseline was worse than their middle one. Invariant: of three runs the middle one is
-compared, ratio by ratio, and a machine on which a run is worse by a third makes no baseline.
+Absolute times vary between machines and over time, so this compares counts and ratios measured within one run. A check
+uses each measure's median over three runs. A measure's tolerance is how much worse the worst baseline run was than the
+median. No baseline is recorded if a run is more than a third worse.
 """
 
 from __future__ import annotations
@@ -27,7 +25,7 @@ BASELINE = Path(__file__).with_name("baseline.json")
 RUNS = 3
 BASELINE_RUNS = 9
 MOST_APART = 0.33
-"""A run that is worse than the middle one by more says nothing: others used the machine."""
+"""A run that is further than this from the median was disturbed by other work on the machine."""
 
 WORKERS = 2
 PLAN = Plan(
@@ -39,7 +37,7 @@ PLAN = Plan(
 
 @dataclass(frozen=True, slots=True)
 class Measure:
-    """A ratio, and the least share by which it may be worse than the baseline's, however alike those runs were."""
+    """A value computed from a run, with its minimum tolerance. `name` is its key in `baseline.json`."""
 
     name: str
     of: Callable[[Report], float]
@@ -47,7 +45,7 @@ class Measure:
     more_is_better: bool = False
 
     def worse_by(self, baseline: float, now: float) -> float:
-        """The share by which this is worse than it was; negative for what is better."""
+        """Return the relative regression, which is negative for an improvement."""
         return (baseline - now) / baseline if self.more_is_better else (now - baseline) / baseline
 
 
@@ -57,7 +55,7 @@ def _sustained(report: Report) -> Sustained:
 
 
 def _load_to_floors(report: Report) -> float:
-    """What the three parties spend on an event that is posted, over both floors, which have no gateway."""
+    """Return the CPU time per event under steady load, relative to both baselines, neither of which has a gateway."""
     spent = sum(_sustained(report).cost.us[party] for party in ("gateway", "dispatcher", POSTGRES))
     client, queue = report.client_floor, report.queue_floor
     return spent / (client.client_us + queue.client_us + queue.postgres_us)
@@ -66,7 +64,7 @@ def _load_to_floors(report: Report) -> float:
 TIMED = 0.1
 WRITTEN = 0.03
 COMMITTED = 0.1
-"""How many share a commit depends on when they come, so it is counted and yet not always the same."""
+"""The number of commits varies between runs, because batching depends on timing."""
 
 MEASURES = (
     Measure("rate of the drain to the slower floor", lambda r: r.ratio, TIMED, more_is_better=True),
@@ -82,7 +80,7 @@ MEASURES = (
 
 @dataclass(frozen=True, slots=True)
 class Recorded:
-    """A ratio of the baseline, and the share by which it may be worse."""
+    """A measure's recorded median and its relative tolerance."""
 
     middle: float
     tolerance: float
@@ -90,7 +88,7 @@ class Recorded:
 
 @dataclass(frozen=True, slots=True)
 class Compared:
-    """A ratio of the baseline and what it is now."""
+    """A measure's baseline and current value."""
 
     measure: Measure
     baseline: Recorded
@@ -98,65 +96,66 @@ class Compared:
 
     @property
     def worse_by(self) -> float:
-        """As a share of the baseline."""
+        """Return the regression as a fraction of the baseline."""
         return self.measure.worse_by(self.baseline.middle, self.now)
 
     @property
     def is_worse(self) -> bool:
-        """Whether it is worse by more than what runs differ by anyway."""
+        """Return whether the regression exceeds the tolerance."""
         return self.worse_by > self.baseline.tolerance
 
     def text(self) -> str:
-        """For a person."""
+        """Format the comparison as one line."""
         change = f"{abs(self.worse_by):.1%} {'worse' if self.worse_by > 0 else 'better'}"
-        verdict = "WORSE" if self.is_worse else "as before"
+        verdict = "WORSE" if self.is_worse else "unchanged"
         if self.worse_by < -self.baseline.tolerance:
-            verdict = "better: `make bench-baseline` would keep it"
+            verdict = "better: record it with `make bench-baseline`"
         numbers = f"{self.baseline.middle:10.4g} -> {self.now:10.4g}"
         return f"{self.measure.name:46}{numbers}  {change:>13}, allowed {self.baseline.tolerance:.0%}: {verdict}"
 
 
 def middle(reports: Sequence[Report]) -> dict[str, float]:
-    """Of each ratio the middle one of these runs."""
+    """Return each measure's median over the runs."""
     return {each.name: statistics.median(each.of(report) for report in reports) for each in MEASURES}
 
 
 def record(reports: Sequence[Report]) -> dict[str, Recorded]:
-    """What these runs make as a baseline. Raises `ValueError` if they are too far apart for that."""
+    """Build a baseline from the runs. Raise `ValueError` if they vary too much."""
     made = {}
     for each in MEASURES:
         values = [each.of(report) for report in reports]
         among = statistics.median(values)
         apart = max(each.worse_by(among, value) for value in values)
         if apart > MOST_APART:
-            raise ValueError(f"{each.name}: one run was {apart:.0%} worse, so others used this machine")
+            raise ValueError(
+                f"{each.name}: one run was {apart:.0%} worse than the median, so the machine was probably busy"
+            )
         made[each.name] = Recorded(float(f"{among:.4g}"), round(max(apart, each.least), 3))
     return made
 
 
 def compare(baseline: Mapping[str, Recorded], now: Mapping[str, float]) -> list[Compared]:
-    """Every ratio beside its baseline. Raises `KeyError` for one that either lacks."""
+    """Compare each measure with its baseline. Raise `KeyError` if either lacks one."""
     return [Compared(each, baseline[each.name], now[each.name]) for each in MEASURES]
 
 
 def say(line: str) -> None:
-    """A line for whoever watches."""
-    print(line, flush=True)  # this is what the command is for
+    print(line, flush=True)
 
 
 def faults_of(report: Report) -> list[str]:
-    """Why what a run took cannot be compared: something was lost, or was not accepted and so cost less."""
+    """Return the reasons why a run is not comparable. Lost or rejected events would make it look cheaper."""
     steady = _sustained(report).steady
     found = steady.faults()
     if report.drain.lost:
-        found.append(f"{report.drain.lost} deliveries of the backlog are lost")
+        found.append(f"{report.drain.lost} backlog deliveries were lost")
     if refused := sum(number for answer, number in steady.answers.items() if answer != "202"):
-        found.append(f"{refused} posts were not accepted")
+        found.append(f"{refused} events were not accepted")
     return found
 
 
 def measured(number: int) -> list[Report]:
-    """So many runs, each on an installation of its own. Raises `RuntimeError` where one loses anything."""
+    """Run the benchmark `number` times in new environments. Raise `RuntimeError` if a run is invalid."""
     reports = []
     for place in range(number):
         report = run(PLAN, lambda _: None)
@@ -164,28 +163,28 @@ def measured(number: int) -> list[Report]:
         say("\n".join(f"  {name}: {value:.4g}" for name, value in middle([report]).items()))
         if faults := faults_of(report):
             say(text(report))
-            raise RuntimeError(f"what this run took says nothing: {'; '.join(faults)}")
+            raise RuntimeError(f"the run is invalid: {'; '.join(faults)}")
         reports.append(report)
     return reports
 
 
 def write(baseline: Mapping[str, Recorded]) -> None:
-    """Make this the baseline."""
+    """Save the baseline."""
     text_of_it = json.dumps({name: asdict(each) for name, each in baseline.items()}, indent=2, ensure_ascii=False)
     BASELINE.write_text(text_of_it + "\n", encoding="utf-8")
 
 
 def read() -> dict[str, Recorded]:
-    """The baseline."""
+    """Load the baseline."""
     document = json.loads(BASELINE.read_text(encoding="utf-8"))
     return {name: Recorded(**each) for name, each in document.items()}
 
 
 def main() -> int:
-    """Measure and compare; exit code 1 if anything is worse. With `--write`, make it the baseline instead."""
+    """Return 1 if any measure has regressed. With `--write`, record a new baseline instead."""
     parser = argparse.ArgumentParser(prog="python -m benchmarks.guard")
-    parser.add_argument("--write", action="store_true", help="make what is measured the baseline")
-    parser.add_argument("--runs", type=int, help=f"by default {RUNS}, and {BASELINE_RUNS} for a baseline")
+    parser.add_argument("--write", action="store_true", help="record the results as the new baseline")
+    parser.add_argument("--runs", type=int, help=f"number of runs; defaults to {RUNS}, or {BASELINE_RUNS} with --write")
     asked = parser.parse_args()
     try:
         reports = measured(asked.runs or (BASELINE_RUNS if asked.write else RUNS))
@@ -198,8 +197,8 @@ def main() -> int:
         return 1
     compared = compare(read(), middle(reports))
     say("\n".join(each.text() for each in compared))
-    if not is_quiet(reports[0]):  # before the later ones the earlier ones were at work
-        say("others used this machine: what is worse by little may be theirs")
+    if not is_quiet(reports[0]):  # The load average of later runs includes the earlier runs.
+        say("the machine was not idle, so small regressions may be noise")
     return 1 if any(each.is_worse for each in compared) else 0
 
 

@@ -1,7 +1,7 @@
-"""What appends of many gateways wait for: `make bench-scale`, or `python -m benchmarks.heads`.
+"""Measure lock contention between appends: `make bench-scale`, or `python -m benchmarks.heads`.
 
-Owns so many appenders on one database, each with one append under way as a gateway has, and what they waited for: the
-heads of the partitions are held until a commit is on the disk, so that positions are gapless and in its order.
+Like a gateway, each appender has one append in progress at a time. An append locks its partitions' heads until its
+commit is on disk, which keeps positions gapless and in commit order.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from tests.store.world import World, event
 APPENDERS = (1, 4, 16, 64)
 SECONDS = 3.0
 EVENTS = 4
-"""In each append."""
+"""Events per append."""
 PARTITIONS = 16
 _WAITS = """
 select case when a.wait_event_type = 'Lock' then 'another append' else coalesce(a.wait_event_type, 'nothing') end
@@ -33,19 +33,18 @@ where a.datname = current_database() and a.application_name = 'appends' and a.st
 
 
 def say(line: str) -> None:
-    """A line for whoever watches."""
-    print(line, flush=True)  # this is what the command is for
+    print(line, flush=True)
 
 
 @dataclass(slots=True)
 class Run:
-    """What came of it: milliseconds of each append, and what those under way were seen waiting for."""
+    """The duration of each append, and the sampled wait events."""
 
     took_ms: list[float] = field(default_factory=list)
     waits: Counter[str] = field(default_factory=Counter)
 
     def row(self, appenders: int, title: str) -> str:
-        """A row of the table."""
+        """Format the table row."""
         cuts = statistics.quantiles(self.took_ms, n=100)
         seen = max(self.waits.total(), 1)
         return (
@@ -55,7 +54,7 @@ class Run:
 
 
 async def played(ground: Installation, appenders: int, *, one_partition: bool) -> Run:
-    """So many appenders for some seconds, on all partitions in turn or on one."""
+    """Run concurrent appenders against one partition, or against all partitions round-robin."""
     run = Run()
     database = await Database.connect(ground.dsn, name="appends", size=appenders)
     looking = await asyncpg.connect(ground.dsn)
@@ -91,20 +90,20 @@ async def played(ground: Installation, appenders: int, *, one_partition: bool) -
 
 
 async def count() -> list[str]:
-    """All rows."""
+    """Run all cases and return the table rows."""
     rows = []
     with installation(say) as ground:
         await ground.migrate()
         for appenders in APPENDERS:
-            for title, one in (("all in turn", False), ("one", True)):
+            for title, one in (("all, round-robin", False), ("one", True)):
                 rows.append((await played(ground, appenders, one_partition=one)).row(appenders, title))
     return rows
 
 
 def main() -> int:
-    """Count and print the table."""
+    """Run the benchmark and print the table."""
     rows = asyncio.run(count())
-    say("| appenders | partitions | appends/s | p50, ms | p99, ms | of those under way, waiting for another append |")
+    say("| appenders | partitions | appends/s | p50, ms | p99, ms | active appends waiting for another append |")
     say("|---|---|---|---|---|---|\n" + "\n".join(rows))
     return 0
 

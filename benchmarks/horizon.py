@@ -1,8 +1,7 @@
-"""What an old snapshot costs: `make bench-horizon`, or `python -m benchmarks.horizon`.
+"""Measure how much a long-running transaction slows deliveries: `make bench-horizon`.
 
-Owns the order of the measurement. Dispatchers drain one backlog all the while; in the middle of it a transaction keeps
-a snapshot open, so that nothing that is done with can be cleaned away. Rates are of one run on one machine, and the one
-in the middle is compared with those around it.
+Dispatchers drain one backlog throughout. In the middle phase, a transaction holds a snapshot open, which prevents
+vacuum from removing dead rows. That phase's rate is compared with the rates before and after it.
 """
 
 from __future__ import annotations
@@ -25,14 +24,14 @@ from relay.tools.loadtest.processes import Child, child
 
 EVENTS = 2_500_000
 WANTED = 0.7
-"""The share of the usual throughput that must be left."""
+"""The fraction of normal throughput that must remain."""
 SAMPLE_SECONDS = 10.0
 WARM_UP_SECONDS = 10.0
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """So many events to so many endpoints, and the seconds before, with and after the snapshot."""
+    """The backlog size, and the durations of the phases without and with the snapshot."""
 
     events: int
     endpoints: int
@@ -42,20 +41,19 @@ class Plan:
 
 @dataclass(frozen=True, slots=True)
 class Left:
-    """Deliveries per second beside the snapshot, and which share that is of the usual ones."""
+    """Deliveries per second while the snapshot is held, and their fraction of the normal rate."""
 
     pinned: float
     share: float
 
 
 def say(line: str) -> None:
-    """A line for whoever watches."""
-    print(line, flush=True)  # this is what the command is for
+    print(line, flush=True)
 
 
 @asynccontextmanager
 async def snapshot(dsn: str) -> AsyncIterator[None]:
-    """A transaction that has looked once, and stays."""
+    """Hold a snapshot open for the duration of the block."""
     connection = await asyncpg.connect(dsn)
     try:
         async with connection.transaction(isolation="repeatable_read"):
@@ -67,7 +65,7 @@ async def snapshot(dsn: str) -> AsyncIterator[None]:
 
 @dataclass(frozen=True, slots=True)
 class Running:
-    """What is measured: the dispatchers of an installation, and who receives their `events`."""
+    """A drain of `events` deliveries in progress."""
 
     ground: Installation
     dispatchers: Child
@@ -75,31 +73,31 @@ class Running:
     events: int
 
     def sample(self) -> tuple[float, int, float]:
-        """The time, the deliveries and the processor time of dispatchers and PostgreSQL so far, in seconds.
+        """Return the time, the delivery count, and the CPU seconds of the dispatchers and PostgreSQL so far.
 
-        Raises `RuntimeError` once all events have arrived.
+        Raise `RuntimeError` if the backlog is empty.
         """
         arrived = self.sink.ask()["requests"]
         if arrived >= self.events:
-            raise RuntimeError("the backlog came to its end before the measurement did: give it more --events")
+            raise RuntimeError("The backlog ran out before the measurement ended. Increase --events.")
         return time.monotonic(), arrived, tree_seconds(self.dispatchers.pid) + self.ground.postgres_seconds()
 
     async def rates(self, seconds: float, title: str) -> list[float]:
-        """Deliveries per second, sample by sample. Raises `RuntimeError` once all events have arrived."""
+        """Return the deliveries per second of each sample. Raise `RuntimeError` if the backlog runs out."""
         seen = [self.sample()]
         while seen[-1][0] < seen[0][0] + seconds:
             await asyncio.sleep(SAMPLE_SECONDS)
             seen.append(self.sample())
             (began, had, used), (now, has, uses) = seen[-2:]
             if has == had:
-                raise RuntimeError("nothing is delivered: see dispatcher.log")
+                raise RuntimeError("Deliveries have stopped. See dispatcher.log.")
             cost = (uses - used) / (has - had) * 1e6
-            say(f"{title:>20} {(has - had) / (now - began):8,.0f} deliveries/s {cost:7,.0f} µs of processor time each")
+            say(f"{title:>20} {(has - had) / (now - began):8,.0f} deliveries/s {cost:7,.0f} µs of CPU time each")
         return [(has - had) / (now - began) for (began, had, _), (now, has, _) in pairwise(seen)]
 
 
 async def measure(plan: Plan, ground: Installation) -> Left:
-    """Print the rates; answers what is left of them."""
+    """Print the rates and return the throughput while the snapshot is held."""
     with child("relay.tools.loadtest.sink") as sink:
         await ground.fill(sink_url(sink), Shape(plan.events, plan.endpoints, 300))
         with ground.dispatcher(2) as dispatchers:
@@ -112,21 +110,23 @@ async def measure(plan: Plan, ground: Installation) -> Left:
     usual = [mean(before), mean(after)]
     last = pinned[-max(len(pinned) // 3, 1) :]
     say(
-        f"before {usual[0]:,.0f}/s, with {mean(pinned):,.0f}/s (its last third {mean(last):,.0f}/s),"
-        f" after {usual[1]:,.0f}/s"
+        f"before {usual[0]:,.0f}/s, during {mean(pinned):,.0f}/s (last third {mean(last):,.0f}/s), after "
+        f"{usual[1]:,.0f}/s"
     )
     left = Left(mean(pinned), mean(pinned) / mean(usual))
-    say(f"left: {left.share:.0%} of the usual, in its last third {mean(last) / mean(usual):.0%}; wanted: {WANTED:.0%}")
+    say(
+        f"throughput: {left.share:.0%} of normal, {mean(last) / mean(usual):.0%} in the last third; target: "
+        f"{WANTED:.0%}"
+    )
     return left
 
 
 def mean(values: list[float]) -> float:
-    """The average."""
     return sum(values) / len(values)
 
 
 def main() -> int:
-    """Measure; exit code 1 if too little is left."""
+    """Run the benchmark. Return 1 if throughput falls below the target."""
     parser = argparse.ArgumentParser(prog="python -m benchmarks.horizon")
     parser.add_argument("--events", type=int, default=EVENTS)
     parser.add_argument("--endpoints", type=int, default=10)

@@ -1,8 +1,7 @@
-"""What retention costs those who work beside it: `make bench-retention`, or `python -m benchmarks.retention`.
+"""Measure how much retention slows down ingest: `make bench-retention`.
 
-Owns what there is to remove, the order of the measurement and its verdict. The same load is put on an installation
-three times; in the middle of the second time, thirty days with a million attempts are dropped, and a day of events is
-pruned with all that belongs to it. What is compared is of one run on one machine.
+The same load runs three times. During the second run, retention drops thirty days that hold a million attempts, and
+prunes one day of events with their receipts and deliveries.
 """
 
 from __future__ import annotations
@@ -29,11 +28,11 @@ from tests.support import past
 from tests.support.world import Ear, real_ambient
 
 WANTED = 1.5
-"""How much longer the slowest of a hundred answers may take while retention runs than without."""
+"""Maximum ratio of the p99 ingest latency with retention running to the p99 without it."""
 DAYS = 30
 LIMIT_SECONDS = 120.0
 AFTER_SECONDS = 3.0
-"""How long posts come in before retention begins."""
+"""How long the load runs before retention starts."""
 
 _DEAD_ROWS = """
 select coalesce(sum(n_dead_tup), 0)::integer from pg_stat_all_tables where relname like 'delivery_attempts%'
@@ -41,26 +40,25 @@ select coalesce(sum(n_dead_tup), 0)::integer from pg_stat_all_tables where relna
 
 
 def say(line: str) -> None:
-    """A line for whoever watches."""
-    print(line, flush=True)  # this is what the command is for
+    print(line, flush=True)
 
 
 @dataclass(slots=True)
 class Bench:
-    """One run: so many attempts in thirty days, so many events in a day, removed beside a load."""
+    """The expired data to remove during the load: `attempts` over thirty days and `events` in one day."""
 
     attempts: int
     events: int
     posting: asyncio.Event = field(default_factory=asyncio.Event)
 
     def tell(self, line: str) -> None:
-        """Show what goes on, and notice when posts begin."""
+        """Print a progress message, and detect the one that marks the start of the load."""
         say(line)
         if line.startswith("posting"):
             self.posting.set()
 
     async def fill(self, database: Database) -> None:
-        """Make what is to be removed."""
+        """Create the expired data."""
         today = datetime.now(UTC).date()
         for days in range(31, 31 + DAYS):
             await past.attempts(database, today - timedelta(days=days + 1), self.attempts // DAYS)
@@ -69,7 +67,7 @@ class Bench:
             await past.analyze(connection)
 
     async def retain(self, database: Database) -> None:
-        """Remove all of it, once posts have come in for some seconds."""
+        """Remove the expired data, starting a few seconds into the load."""
         await self.posting.wait()
         await asyncio.sleep(AFTER_SECONDS)
         ear, windows, world = Ear(), Windows(), real_ambient()
@@ -85,12 +83,15 @@ class Bench:
         async with asyncio.TaskGroup() as group:
             loops = [group.create_task(maintainer.run()), group.create_task(pruner.run())]
             await ear.until(lambda: len(ear.of(DaysDropped)) == DAYS + 1, LIMIT_SECONDS)
-            say(f"{self.attempts:,} attempts in {DAYS} days, and a day of events: {time.monotonic() - began:.1f} s")
+            say(
+                f"dropped {self.attempts:,} attempts in {DAYS} days, and a day of events, in "
+                f"{time.monotonic() - began:.1f} s"
+            )
             while await self._left(database):
                 await ear.until(lambda: True)
                 await asyncio.sleep(0.1)
-            say(f"{self.events:,} events with receipts and deliveries gone in {time.monotonic() - began:.1f} s")
-            say(f"rounds that were held up: {len(ear.of(LoopHeldUp))}")
+            say(f"pruned {self.events:,} events with receipts and deliveries in {time.monotonic() - began:.1f} s")
+            say(f"blocked maintenance rounds: {len(ear.of(LoopHeldUp))}")
             for each in loops:
                 each.cancel()
 
@@ -100,10 +101,10 @@ class Bench:
 
 
 async def run(bench: Bench, load: Load, ground: Installation) -> bool:
-    """Measure; answers whether retention was little enough in the way."""
+    """Run the measurements and return whether retention stayed within its limits."""
     await ground.subscribe(["http://127.0.0.1:1/none"])
     database = await Database.connect(ground.dsn, name="relay retention", size=2, within=300.0)
-    # before the first time, so that what the server has to do with what it was filled with is no part of any difference
+    # Create the data before the first run, so that the server's follow-up work does not skew the comparison.
     await bench.fill(database)
     alone = await measure(load, ground)
     bench.posting.clear()
@@ -114,23 +115,26 @@ async def run(bench: Bench, load: Load, ground: Installation) -> bool:
     async with database.connection() as connection:
         dead = await connection.fetchval(_DEAD_ROWS)
     await database.close()
-    say(times_head("ms from due to answered"))
-    for title, steady in (("alone", alone), ("beside retention", beside), ("alone again", again)):
+    say(times_head("ingest latency, ms"))
+    for title, steady in (("alone", alone), ("during retention", beside), ("alone again", again)):
         say(times_row(title, steady.answered_ms) + f"  {steady.answers}")
     ratio = beside.answered_ms["p99"] / max(alone.answered_ms["p99"], again.answered_ms["p99"])
-    say(f"dead rows among the attempts: {dead}; p99 beside it {ratio:.2f} x the slower one alone, wanted {WANTED} x")
+    say(
+        f"dead rows in delivery_attempts: {dead}; p99 during retention: {ratio:.2f} x the slower run alone, limit "
+        f"{WANTED} x"
+    )
     return ratio <= WANTED and dead == 0
 
 
 def main() -> int:
-    """Measure; exit code 1 if retention is in the way."""
+    """Run the benchmark. Return 1 if retention exceeds its limits."""
     parser = argparse.ArgumentParser(prog="python -m benchmarks.retention")
     parser.add_argument("--attempts", type=int, default=1_000_000)
     parser.add_argument("--events", type=int, default=50_000)
     parser.add_argument("--rate", type=float, default=200.0)
     parser.add_argument("--seconds", type=float, default=30.0)
     asked = parser.parse_args()
-    # what there is to remove is left to this process
+    # Stop the dispatchers from removing the expired data, because this process does that.
     os.environ |= {"RELAY_RETAIN_ATTEMPTS_DAYS": "3650", "RELAY_RETAIN_DELIVERED_DAYS": "3650"}
     os.environ["RELAY_RETAIN_DEAD_DAYS"] = "3650"
     bench = Bench(asked.attempts, asked.events)

@@ -1,7 +1,7 @@
-"""What Relay costs among a million endpoints, by counting: `make bench-scale`, or `python -m benchmarks.scale`.
+"""Measure Relay with a million endpoints: `make bench-scale`, or `python -m benchmarks.scale`.
 
-Owns what is counted and the table of it, which `docs/scaling.md` shows. Blocks of the server, bytes and processor time
-are counted, which other work on the machine does not change much; seconds are told only where they are the answer.
+It prints the table in `docs/scaling.md`. It measures database blocks, bytes and CPU time, because other work on the
+machine has little effect on them.
 """
 
 from __future__ import annotations
@@ -37,11 +37,10 @@ WITHIN_SECONDS = 600.0
 Answer = TypeVar("Answer")
 
 PER_TENANT = 100
-"""Endpoints of each tenant."""
 KEYS = 100_000
 TIMES = 5
 TICK = 0.05
-"""Processor seconds below this are too few to be told from none."""
+"""CPU times below this cannot be distinguished from zero."""
 CLAIMS = 20
 BATCH = 300
 
@@ -70,25 +69,24 @@ with made as (
 insert into keys (id, tenant, name, scopes, secret_sha256)
 select gen_random_uuid(), m.id, 'own', '{admin}', sha256(convert_to(m.id, 'UTF8')) from made m
 """
-# what a process asks every few seconds or for a page, with values that it asks with
+# These statements run periodically or for a page, and are listed with typical arguments.
 _ASKED: tuple[tuple[str, str, tuple[object, ...]], ...] = (
-    ("measure_queue", "the gauges, each 5 s", (1800.0, 259_200.0, 300.0)),
-    ("measure_lateness", "lateness, each 5 s and per /readyz", (FIRST_LANE, LANES_AT_ONCE)),
-    ("bury_removed", "the reaper, each 5 s", (500,)),
-    ("next_due", "when to claim next", ([], [], [], 4, True, 256)),
+    ("measure_queue", "queue gauges, every 5 s", (1800.0, 259_200.0, 300.0)),
+    ("measure_lateness", "queue lag, every 5 s and per /readyz", (FIRST_LANE, LANES_AT_ONCE)),
+    ("bury_removed", "the reaper, every 5 s", (500,)),
+    ("next_due", "next due time", ([], [], [], 4, True, 256)),
     ("list_endpoints", "a page of 50 endpoints", ("acct_1", uuid.UUID(int=(1 << 128) - 1), 51, None)),
-    ("let_go_of_endpoint_secrets", "old secrets, each hour", (200, 3600.0)),
+    ("let_go_of_endpoint_secrets", "expired secrets, every hour", (200, 3600.0)),
 )
 
 
 def say(line: str) -> None:
-    """A line for whoever watches."""
-    print(line, flush=True)  # this is what the command is for
+    print(line, flush=True)
 
 
 @dataclass(slots=True)
 class Column:
-    """What was counted with so many endpoints, in the order of the rows."""
+    """The results for one endpoint count, in row order."""
 
     title: str
     cells: dict[str, str] = field(default_factory=dict)
@@ -96,7 +94,7 @@ class Column:
 
 @dataclass(frozen=True, slots=True)
 class Bench:
-    """One database with endpoints in it, and whoever counts."""
+    """The measurements against one database of endpoints."""
 
     ground: Installation
     database: Database
@@ -108,40 +106,40 @@ class Bench:
         say(f"{self.column.title:>30}  {row}: {cell}")
 
     async def count(self) -> None:
-        """Count everything, the queue empty at first, then with work in few lanes, then in very many."""
+        """Measure with an empty queue, then with a backlog on a few endpoints, then with a backlog on many."""
         await self.count_snapshot()
-        await self.count_asked("nothing owed")
-        await self.count_claims("nothing owed", CLAIMS)
+        await self.count_asked("empty queue")
+        await self.count_claims("empty queue", CLAIMS)
         async with self.database.connection() as connection:
             lanes = [row[0] for row in await connection.fetch("select id from endpoints order by id")]
         await self.owe(BATCH * CLAIMS, lanes[:BATCH])
-        await self.count_claims(f"{BATCH} lanes with work", CLAIMS)
-        await self.count_asked(f"{BATCH} lanes with work")
+        await self.count_claims(f"backlog on {BATCH} endpoints", CLAIMS)
+        await self.count_asked(f"backlog on {BATCH} endpoints")
         if len(lanes) > 100_000:
             await self.owe(200_000, lanes[: len(lanes) // 10])
-            await self.count_claims("a tenth of the lanes with work", CLAIMS)
-            await self.count_asked("a tenth of the lanes with work")
+            await self.count_claims("backlog on 10% of endpoints", CLAIMS)
+            await self.count_asked("backlog on 10% of endpoints")
             await self.count_credentials()
 
     async def owe(self, rows: int, lanes: list[uuid.UUID]) -> None:
-        """So many deliveries more."""
+        """Add `rows` pending deliveries."""
         async with self.database.connection() as connection:
             await bulk.owe(connection, rows, lanes)
             await bulk.analyze(connection)
 
     async def count_snapshot(self) -> None:
-        """What a gateway keeps and reads."""
+        """Measure the cost of a gateway's routing snapshot."""
         endpoints = Endpoints(self.database, Vault([new_key()]))
         before = _memory()
         took, stall, snapshot = await _watched(endpoints.snapshot)
         rules = sum(1 for _ in snapshot.rules.rules)
-        self.tell("a gateway reads all rules", f"{took:.1f} s of its processor, {1e3 * stall:.0f} ms at once at most")
-        self.tell("its memory", f"{(_memory() - before) / max(rules, 1):,.0f} bytes an endpoint")
+        self.tell("a gateway loads all routing rules", f"{took:.1f} s of CPU, longest stall {1e3 * stall:.0f} ms")
+        self.tell("gateway memory", f"{(_memory() - before) / max(rules, 1):,.0f} bytes per endpoint")
         tenant = snapshot.rules.rules[0].tenant
         began = time.process_time()
         for place in range(1, 1001):
             snapshot.rules.route(tenant, f"order.paid.{place}")
-        self.tell(f"routing an event to {PER_TENANT}", f"{1e3 * (time.process_time() - began):.0f} µs")
+        self.tell(f"routing an event to {PER_TENANT} endpoints", f"{1e3 * (time.process_time() - began):.0f} µs")
         spent = []
         for _ in range(TIMES):
             await endpoints.create(
@@ -155,10 +153,10 @@ class Bench:
             began = time.process_time()
             snapshot = await endpoints.snapshot(known)
             spent.append(time.process_time() - began)
-        self.tell("it follows a change", f"{1e3 * min(spent):.1f} ms of its processor")
+        self.tell("a gateway applies one change", f"{1e3 * min(spent):.1f} ms of CPU")
 
     async def count_credentials(self) -> None:
-        """What every gateway reads and keeps after each change of a key."""
+        """Measure the credential reload that every gateway performs after a key changes."""
         async with self.database.connection() as connection:
             await connection.execute(_CREDENTIALS, KEYS)
             for table in ("tenants", "keys"):
@@ -167,15 +165,17 @@ class Bench:
         before, spent = _memory(), self.ground.postgres_seconds()
         took, stall, found = await _watched(lambda: reader.read(None))
         spent = self.ground.postgres_seconds() - spent
-        assert found is not None, "nothing is known before"
+        assert found is not None, "the first read always returns credentials"
         self.tell(
-            f"a gateway reads {KEYS:,} tenants with a key each",
-            f"{spent:.1f} s of the server's processor, {took:.1f} s of its own, {1e3 * stall:.0f} ms at once at most,"
-            f" {(_memory() - before) / KEYS:,.0f} bytes each",
+            f"a gateway loads {KEYS:,} tenants with one key each",
+            (
+                f"{spent:.1f} s of database CPU, {took:.1f} s of gateway CPU, longest stall {1e3 * stall:.0f} ms, "
+                f"{(_memory() - before) / KEYS:,.0f} bytes each"
+            ),
         )
 
     async def count_asked(self, title: str) -> None:
-        """Blocks of the server that each statement looks at."""
+        """Count the database blocks that each periodic statement reads."""
         for name, what, arguments in _ASKED:
             began = self.ground.postgres_seconds()
             async with self.database.connection() as connection, connection.transaction():
@@ -188,7 +188,7 @@ class Bench:
             self.tell(f"{what} ({title})", f"{blocks:,} blocks" + (f", {1e3 * spent:.0f} ms" if spent >= TICK else ""))
 
     async def count_claims(self, title: str, claims: int) -> None:
-        """The server's processor time of claims, one after the other, and what they bring."""
+        """Measure the database CPU time and row count of consecutive claims."""
         queue = Queue(self.claims, self.database)
         after, rows = FIRST_LANE, 0
         await queue.claim_due(after=after, batch=1, token=uuid.uuid4(), lease_seconds=600)
@@ -198,12 +198,12 @@ class Bench:
             after = claim.resume_after
             rows += len(claim.deliveries)
         spent = self.ground.postgres_seconds() - began
-        cell = f"{rows / claims:.0f} rows, {1e3 * spent / claims:.1f} ms of the server's processor"
-        self.tell(f"a claim ({title})", cell + (f", {1e6 * spent / rows:.0f} µs a row" if rows else ""))
+        cell = f"{rows / claims:.0f} rows, {1e3 * spent / claims:.1f} ms of database CPU"
+        self.tell(f"a claim ({title})", cell + (f", {1e6 * spent / rows:.0f} µs per row" if rows else ""))
 
 
 async def _watched(work: Callable[[], Awaitable[Answer]]) -> tuple[float, float, Answer]:
-    """Processor seconds that it took, how many of them it kept others from running at most, and what came of it."""
+    """Run `work`, and return its CPU seconds, the longest time that it blocked the event loop, and its result."""
     longest, over = 0.0, asyncio.Event()
 
     async def watch() -> None:
@@ -223,13 +223,13 @@ async def _watched(work: Callable[[], Awaitable[Answer]]) -> tuple[float, float,
 
 
 def _memory() -> int:
-    """Bytes of this process in memory."""
+    """Return this process's resident memory in bytes."""
     return int(Path("/proc/self/statm").read_text(encoding="ascii").split()[1]) * resource.getpagesize()
 
 
 @asynccontextmanager
 async def filled(ground: Installation, endpoints: int, column: Column) -> AsyncIterator[Bench]:
-    """The installation's database with so many endpoints."""
+    """Fill the environment's database with endpoints."""
     await ground.migrate()
     database = await Database.connect(ground.dsn, name="scale", size=2, within=WITHIN_SECONDS)
     claims = await Database.connect(ground.dsn, name="scale", size=1, commits=Commits.LAZY, within=WITHIN_SECONDS)
@@ -246,7 +246,7 @@ async def filled(ground: Installation, endpoints: int, column: Column) -> AsyncI
 
 
 def exposition_bytes(consumers: int) -> tuple[int, int]:
-    """How long the text of a dispatcher's metrics is, and how many lines it has, once so many consumers were seen."""
+    """Return the bytes and lines of a dispatcher's metrics after it has seen this many endpoints."""
     metrics = Metrics(Process.DISPATCHER)
     metrics.introduce(f"consumer-{n}" for n in range(consumers))
     text = metrics.exposition()[1]
@@ -255,7 +255,7 @@ def exposition_bytes(consumers: int) -> tuple[int, int]:
 
 
 def table(columns: list[Column]) -> str:
-    """The columns side by side, as the document shows them."""
+    """Format the columns as a Markdown table."""
     rows = dict.fromkeys(row for column in columns for row in column.cells)
     lines = ["| | " + " | ".join(column.title for column in columns) + " |", "|---" * (1 + len(columns)) + "|"]
     lines += [f"| {row} | " + " | ".join(column.cells.get(row, "") for column in columns) + " |" for row in rows]
@@ -263,7 +263,7 @@ def table(columns: list[Column]) -> str:
 
 
 def main() -> int:
-    """Count with few endpoints and with many, and print the table."""
+    """Run the benchmark for each endpoint count and print the table."""
     parser = argparse.ArgumentParser(prog="python -m benchmarks.scale")
     parser.add_argument("--endpoints", type=int, nargs="+", default=[1_000, 1_000_000])
     asked = parser.parse_args()

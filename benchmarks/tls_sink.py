@@ -1,7 +1,4 @@
-"""The sink with TLS: `python -m benchmarks.tls_sink`, with the certificate and the key as its first arguments.
-
-Owns the listening with TLS; all else is the sink's.
-"""
+"""Run the load test sink with TLS: `python -m benchmarks.tls_sink CERTIFICATE KEY [SINK OPTIONS]`."""
 
 from __future__ import annotations
 
@@ -16,17 +13,17 @@ from relay.tools.loadtest import sink
 
 
 class _Loop(uvloop.Loop):
-    """A loop whose servers speak TLS."""
+    """An event loop whose servers use TLS."""
 
     context: ssl.SSLContext
 
-    # another signature than the overridden one: whatever it is called with goes on as it is
+    # The signature differs from the base class because all arguments are passed through.
     async def create_server(self, *arguments: Any, **options: Any) -> asyncio.AbstractServer:  # type: ignore[override]
         return await super().create_server(*arguments, ssl=self.context, **options)
 
 
 def main() -> None:
-    """Serve as the sink does, whose loop this is."""
+    """Run the sink on the TLS event loop."""
     certificate, key, *others = sys.argv[1:]
     _Loop.context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     _Loop.context.load_cert_chain(certificate, key)
