@@ -1,4 +1,4 @@
-"""What was promised to senders, and what came of it at the receiver."""
+"""Compare the events that Relay accepted with the requests that the receiver got."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from tests.support.wire import Reply
 
 
 def event_of(arrival: Arrival) -> str:
-    """The id of the event that arrived."""
+    """Return the request's `Relay-Event-Id`."""
     return next(value for name, value in arrival.headers if name.lower() == "relay-event-id")
 
 
 def assert_complete(arrivals: Iterable[Arrival], accepted: Mapping[str, Reply], sent: Iterable[Event]) -> None:
-    """Every accepted event has arrived, with its own bytes, and each time under the delivery id that its 202 named."""
+    """Assert that every accepted event arrived unchanged, always with a delivery id from its 202 response."""
     bodies = {event.key: event.body for event in sent}
     ids = defaultdict(set)
     for arrival in arrivals:

@@ -1,6 +1,6 @@
-"""Making and ending credentials with as few words as possible, straight through the store.
+"""Create and revoke credentials directly in the store, with defaults for tests.
 
-Owns the defaults. A secret is known to whoever made it; `bearer` and `signed` are how it comes in a request.
+`bearer` and `signature_headers` build the request headers for a credential's secret.
 """
 
 from __future__ import annotations
@@ -34,25 +34,25 @@ def _new_id() -> UUID:
 
 
 def prover_of(database: Database, vault: Vault, ambient: Ambient, *, is_private: bool = True) -> Prover:
-    """What identifies the callers of a process, as the composition root makes it."""
+    """Build the authenticator the way the application does."""
     reader = CredentialReader(database, vault, monotonic=ambient.monotonic)
     register = Register(reader.read, monotonic=ambient.monotonic, is_private=is_private)
     return Prover(register=register, signers=reader.signer, ambient=ambient)
 
 
 def senders_of(database: Database, vault: Vault, ambient: Ambient, *, is_private: bool = True) -> Senders:
-    """The same for its events."""
+    """Build the authenticator for event senders."""
     prover = prover_of(database, vault, ambient, is_private=is_private)
     return Senders(prover=prover, requests=SignedRequests(database))
 
 
 def bearer(secret: str) -> tuple[str, str]:
-    """The header that shows a secret."""
+    """Return the `Authorization` header for a secret."""
     return "Authorization", f"Bearer {secret}"
 
 
 def signed(source: str, secret: str, body: bytes, *, at: float | None = None) -> list[tuple[str, str]]:
-    """The headers of a request that a source signs, by a computation of its own."""
+    """Return the headers of a signed request. The signature is computed without Relay's code."""
     timestamp = str(int(time.time() if at is None else at))
     code = hmac.new(secret.encode(), timestamp.encode() + b"." + body, hashlib.sha256).hexdigest()
     return [("Relay-Source", source), ("Relay-Timestamp", timestamp), ("Relay-Signature", f"v1={code}")]
@@ -68,13 +68,13 @@ class Made:
 
 
 class Administration:
-    """Credentials of one database."""
+    """Manages the credentials in one database."""
 
     def __init__(self, database: Database, vault: Vault) -> None:
         self.issuer = Issuer(database, vault)
 
     async def key(self, *scopes: str, tenant: str = TENANT, name: str | None = None, source: str | None = None) -> Made:
-        """A key with these scopes, `admin` if none are given."""
+        """Create a key with these scopes, or with `admin` by default."""
         secret, key_id = new_secret(os.urandom(SECRET_ENTROPY_BYTES)), _new_id()
         name = name or f"key-{key_id.hex}"
         wanted = [Scope(scope) for scope in scopes or ("admin",)]
@@ -84,7 +84,7 @@ class Administration:
     async def source(
         self, *auth: str, tenant: str = TENANT, name: str | None = None, subject: str | None = None
     ) -> Made:
-        """A source that is proved by these."""
+        """Create a source with these authentication methods."""
         secret, source_id = new_secret(os.urandom(SECRET_ENTROPY_BYTES)), _new_id()
         name = name or f"source-{source_id.hex}"
         await self.issuer.create_source(
@@ -100,7 +100,7 @@ class Administration:
         return Made(source_id, name, secret.expose())
 
     async def rotate(self, source: Made, *, tenant: str = TENANT, overlap_seconds: float = 3600.0) -> Made:
-        """Give a source a new secret."""
+        """Rotate a source's secret."""
         secret = new_secret(os.urandom(SECRET_ENTROPY_BYTES))
         await self.issuer.rotate_source(
             tenant,
@@ -113,7 +113,7 @@ class Administration:
         return Made(source.id, source.name, secret.expose())
 
     async def change(self, source: Made, *auth: str, subject: str | None = None, tenant: str = TENANT) -> Made:
-        """Have a source proved by these from now on."""
+        """Replace a source's authentication methods."""
         secret, wanted = new_secret(os.urandom(SECRET_ENTROPY_BYTES)), [Proof(proof) for proof in auth]
         proof = SourceProof(tuple(each for each in Proof if each in wanted), subject)
         _, is_new = await self.issuer.change_source(
@@ -128,20 +128,18 @@ class Administration:
         return Made(source.id, source.name, secret.expose()) if is_new else source
 
     async def revoke(self, key: Made, *, tenant: str = TENANT) -> None:
-        """End a key."""
         await self.issuer.revoke_key(tenant, key.id, by_operator=True, seen=await self.version())
 
     async def remove(self, source: Made, *, tenant: str = TENANT) -> None:
-        """End a source."""
         await self.issuer.remove_source(tenant, source.id, seen=await self.version())
 
     async def tenant(self, tenant: str) -> str:
-        """A tenant of that id."""
+        """Create a tenant and return its id."""
         await self.issuer.create_tenant(tenant, tenant, seen=await self.version())
         return tenant
 
     async def version(self) -> int:
-        """The version of the credentials."""
+        """Return the current version of the credentials."""
         async with self.issuer._database.connection() as connection:
             version: int = await connection.fetchval("select credentials from versions")
         return version

@@ -1,7 +1,6 @@
-"""Calling an ASGI application as a server does, message by message, and serving one on a real socket.
+"""Call an ASGI application directly, or serve it on a real socket.
 
-Owns nothing of what is tested. `call` shows what an application does with a request's pieces; `served` is for what only
-a socket shows.
+Use `call` to control the individual ASGI messages. Use `served` only for behavior that needs a socket.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ Headers = Iterable[tuple[str, str]]
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """What an application answered; header names in lower case. `messages` is how it came."""
+    """An application's response. Header names are lowercase, and `messages` holds the raw ASGI messages."""
 
     status: int
     headers: Mapping[str, str]
@@ -30,12 +29,11 @@ class Reply:
     messages: Sequence[Message]
 
     def json(self) -> Any:
-        """The body, read as JSON."""
         return json.loads(self.body)
 
     @property
     def code(self) -> str:
-        """The code of a problem document; fails for anything else."""
+        """The problem document's code. Fails if the response is not a problem document."""
         assert self.headers["content-type"] == "application/problem+json", self
         document = self.json()
         assert document["status"] == self.status
@@ -53,7 +51,7 @@ async def call(
     body: bytes | Iterable[bytes] = b"",
     declared: bool = True,
 ) -> Reply:
-    """Make one request. Several pieces of body come one at a time; without `declared` their length is not told."""
+    """Make one request. Body chunks arrive one at a time. If `declared` is false, omit `Content-Length`."""
     pieces = [body] if isinstance(body, bytes) else list(body)
     raw = [(name.lower().encode("latin-1"), value.encode("latin-1")) for name, value in headers]
     if not declared:
@@ -97,7 +95,7 @@ def _reply(sent: Sequence[Message]) -> Reply:
 
 
 class _Server(uvicorn.Server):
-    """Leaves signals to whoever runs the tests."""
+    """A server that leaves signal handling to the test runner."""
 
     @contextmanager
     def capture_signals(self) -> Iterator[None]:
@@ -106,7 +104,7 @@ class _Server(uvicorn.Server):
 
 @asynccontextmanager
 async def served(app: ASGIApp) -> AsyncIterator[tuple[str, int]]:
-    """Serve the application on a free loopback port, as the product does; gives the address."""
+    """Serve the application on a free loopback port with Relay's uvicorn options, and yield the address."""
     config = uvicorn.Config(
         app, http="httptools", ws="none", lifespan="off", access_log=False, server_header=False, log_config=None
     )

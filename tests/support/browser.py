@@ -1,9 +1,8 @@
-"""A real browser for the tests of the console: Debian's Chromium, driven by Playwright, which brings none of its own.
+"""Run Chromium with Playwright for the console tests.
 
-Owns where the program comes from, and what is held against every page: a `Watch` looks at all pages of its context, and
-at its end nothing may have been said to the browser's console, nothing may have failed, and nothing may have been asked
-of any host but Relay. Whoever expects a fault says which, and it has to come. `axe` and `fits` are claims about one
-page. The browser resolves no names, so that nothing of a test leaves this machine, whatever a page asks for.
+A `PageMonitor` fails the test if a page logs an error or warning, has a failed request, or contacts any host but Relay.
+A test can declare expected errors, which then must occur. The browser resolves no hostnames, so no request can leave
+this machine.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ from tests.support.tools import downloaded, node, node_modules, unpacked_program
 NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
 VERSION_SECONDS = 120.0
 ANSWER_MS = 120_000.0
-"""How long a browser is waited for, whatever it is to do; the machine may be busy with other tests."""
+"""Timeout for every browser operation. It is generous because other tests may load the machine."""
 
 AXE_RULES = ("wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice")
 
@@ -51,8 +50,10 @@ _FONTS = """<?xml version="1.0"?>
 
 @dataclass(frozen=True, slots=True)
 class BrowserProgram:
-    """A browser, what its process needs around it, and the node that runs Playwright: the one that Playwright brings
-    needs a library which small systems lack."""
+    """A browser, its environment, and the Node.js executable that runs Playwright.
+
+    Playwright's bundled Node.js needs a library that minimal systems lack.
+    """
 
     path: Path
     node: str
@@ -70,7 +71,7 @@ def find_browser(directory):
 
 
 def _tells_version(program: str) -> bool:
-    """Whether it is a browser: on some systems that name says only how to get one."""
+    """Return whether the program is a real browser. On some systems it is a stub that prints install instructions."""
     try:
         told = subprocess.run([program, "--version"], capture_output=True, timeout=VERSION_SECONDS, check=False)
     except (OSError, subprocess.TimeoutExpired):
@@ -80,14 +81,14 @@ def _tells_version(program: str) -> bool:
 
 @asynccontextmanager
 async def running(program: BrowserProgram, home: Path) -> AsyncIterator[Browser]:
-    """The browser, headless. What it keeps lies in `home` and in the folder for temporary files."""
+    """Run a headless browser that keeps its files in `home` and the temporary directory."""
     environment = {
         "PATH": os.environ.get("PATH", os.defpath),
         "HOME": str(home),
         "TMPDIR": os.environ.get("TMPDIR", str(home)),
         **program.environment,
     }
-    # nothing is looked up, so nobody else is asked
+    # Disable DNS, so that the browser cannot reach other hosts.
     arguments = ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"]
     async with AsyncExitStack() as stack:
         with pytest.MonkeyPatch.context() as patch:
@@ -103,7 +104,7 @@ async def running(program: BrowserProgram, home: Path) -> AsyncIterator[Browser]
 
 
 class Watch:
-    """One context, and everything that went wrong in it. `asked` are the urls that its pages asked for."""
+    """Records the errors and requested URLs of all pages in one browser context."""
 
     def __init__(self, context: BrowserContext, origin: str) -> None:
         self.context = context
@@ -120,7 +121,7 @@ class Watch:
 
     @contextmanager
     def expecting(self, *patterns: str) -> Iterator[None]:
-        """Let faults that match come in this block. Each has to."""
+        """Allow errors that match the patterns inside the block. Each pattern must match at least once."""
         before, self._expected = self._expected, [*self._expected, *map(re.compile, patterns)]
         known = len(self.faults)
         try:
@@ -129,11 +130,11 @@ class Watch:
             self._expected = before
         came, self.faults[known:] = self.faults[known:], []
         for pattern in patterns:
-            assert any(re.search(pattern, fault) for fault in came), f"nothing like {pattern!r} came, but {came}"
+            assert any(re.search(pattern, fault) for fault in came), f"no error matched {pattern!r}; got {came}"
         self.faults += [fault for fault in came if not any(re.search(pattern, fault) for pattern in patterns)]
 
     def assert_clean(self) -> None:
-        """Raises `AssertionError` with every fault."""
+        """Raise `AssertionError` if any unexpected error was recorded."""
         assert not self.faults, "\n".join(self.faults)
 
     def _fault(self, words: str) -> None:
@@ -148,10 +149,10 @@ class Watch:
         self.asked.append(request.url)
         parts = urlsplit(request.url)
         if f"{parts.scheme}://{parts.netloc}" != self.origin:
-            self._fault(f"asked somebody else: {request.method} {request.url}")
+            self._fault(f"request to another origin: {request.method} {request.url}")
 
     def _see_failure(self, request: Request) -> None:
-        # a stream is broken off by whoever leaves its page, and so is the tab's icon; a download is no page
+        # Leaving a page aborts its event stream and its favicon request. A download aborts its navigation.
         is_left = request.failure == "net::ERR_ABORTED" and request.resource_type in {
             "eventsource",
             "document",
@@ -167,7 +168,7 @@ class Watch:
 
 @asynccontextmanager
 async def watched(browser: Browser, origin: str, **options: Any) -> AsyncIterator[Watch]:
-    """A context of its own, with nothing from any other. Raises `AssertionError` at its end for what went wrong."""
+    """Yield a monitor for a fresh browser context. Raise `AssertionError` on exit if it recorded errors."""
     context = await browser.new_context(**{"reduced_motion": "reduce", "base_url": origin, **options})
     watch = Watch(context, origin)
     try:
@@ -182,8 +183,8 @@ def axe_source():
 
 
 async def axe(page: Page, source: str) -> None:
-    """Raises `AssertionError` with what axe-core finds on the page, where, and what it says about that."""
-    await page.evaluate(source)  # through the debugger, so the page's policy stays as it is
+    """Raise `AssertionError` with the violations that axe-core finds on the page."""
+    await page.evaluate(source)  # The debugger injects it, so the page's CSP stays unchanged.
     options = {"runOnly": {"type": "tag", "values": AXE_RULES}, "resultTypes": ["violations"]}
     found = await page.evaluate("async (options) => (await axe.run(document, options)).violations", options)
     assert not found, f"{page.url}\n" + "\n".join(line for violation in found for line in _described(violation))
@@ -200,7 +201,7 @@ def _described(violation: Mapping[str, Any]) -> Sequence[str]:
 _TOO_WIDE = """() => {
   const width = document.documentElement.clientWidth;
   if (document.scrollingElement.scrollWidth <= width) return [];
-  // what is placed absolutely is only held by a box that is placed itself
+  // Only a positioned ancestor clips an absolutely positioned element.
   const scrolls = (each) => {
     let escapes = getComputedStyle(each).position === "absolute";
     for (let up = each.parentElement; up && up !== document.body; up = up.parentElement) {
@@ -213,12 +214,12 @@ _TOO_WIDE = """() => {
   };
   const wide = [...document.body.querySelectorAll("*")]
     .filter((each) => each.getBoundingClientRect().right > width + 0.5 && !scrolls(each));
-  const told = wide.map((each) => each.outerHTML.slice(0, 160));
-  return [`${document.scrollingElement.scrollWidth} of ${width} px`, ...told];
+  const snippets = wide.map((each) => each.outerHTML.slice(0, 160));
+  return [`${document.scrollingElement.scrollWidth} of ${width} px`, ...snippets];
 }"""
 
 
 async def fits(page: Page) -> None:
-    """Raises `AssertionError` if the page as a whole scrolls sideways, with what is too wide."""
+    """Raise `AssertionError`, listing the overflowing elements, if the page scrolls horizontally."""
     found = await page.evaluate(_TOO_WIDE)
     assert not found, f"{page.url} scrolls sideways:\n" + "\n".join(found)

@@ -1,4 +1,4 @@
-"""Certificate authorities of the tests' own, and certificates for servers on loopback and for clients."""
+"""Create certificate authorities, server certificates and client certificates for tests."""
 
 import datetime as dt
 import ipaddress
@@ -21,7 +21,7 @@ FOR_SERVERS = (ExtendedKeyUsageOID.SERVER_AUTH,)
 
 @dataclass(frozen=True, slots=True)
 class ServerCertificate:
-    """Paths of PEM files: a server's certificate, its key, and the authority that a client has to trust."""
+    """Paths to the PEM files of a server certificate, its key and its CA."""
 
     certificate: Path
     key: Path
@@ -29,7 +29,7 @@ class ServerCertificate:
 
 
 def issue(folder: Path, *names: str) -> ServerCertificate:
-    """Write a fresh authority, and a certificate of it for these host names and addresses, into the folder."""
+    """Write a new CA, and a certificate for these hostnames and addresses, to the directory."""
     authority_key, authority = _authority()
     key = ec.generate_private_key(ec.SECP256R1())
     alternatives = x509.SubjectAlternativeName([_general_name(name) for name in names])
@@ -48,23 +48,23 @@ def issue(folder: Path, *names: str) -> ServerCertificate:
 
 @dataclass(frozen=True, slots=True)
 class ClientCertificate:
-    """Paths of PEM files, a client's certificate and its key, and the certificate's DER."""
+    """Paths to the PEM files of a client certificate and its key, and the certificate in DER form."""
 
     certificate: Path
     key: Path
     der: bytes
 
     def context(self, authority: Path) -> ssl.SSLContext:
-        """What a client connects with that shows it, to a server that this authority signed."""
+        """Return a TLS context that presents this certificate and trusts the given CA."""
         context = ssl.create_default_context(cafile=str(authority))
         context.load_cert_chain(self.certificate, self.key)
         return context
 
 
 class ClientAuthority:
-    """An authority that signs for clients; `path` is its certificate. What it signs lies in the folder.
+    """A CA that issues client certificates into a directory. `path` is the CA's own certificate.
 
-    One that is not its own root has been signed by an authority that is gone since.
+    If `is_root` is false, it is an intermediate CA whose root certificate is not available.
     """
 
     def __init__(self, folder: Path, name: str = "clients", *, is_root: bool = True) -> None:
@@ -83,7 +83,7 @@ class ClientAuthority:
         ends: dt.timedelta = _LIFE,
         usages: Sequence[x509.ObjectIdentifier] = FOR_CLIENTS,
     ) -> ClientCertificate:
-        """A certificate with these names: texts are host names. `begins` and `ends` count from now."""
+        """Issue a certificate. String names are hostnames. `begins` and `ends` are relative to now."""
         key, now = ec.generate_private_key(ec.SECP256R1()), dt.datetime.now(dt.UTC)
         subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, each) for each in common_names])
         builder = (

@@ -1,11 +1,11 @@
-"""Three PostgreSQL servers, of which a commit waits for two: a primary, and two standbys that follow it.
+"""A PostgreSQL cluster of one primary and two standbys, in which a commit needs two of the three servers.
 
-Owns what a test does to machines: freezing and thawing them, losing them, building them anew, and the failover that an
-operator (or Patroni) would do. Each server is named as its standby's `application_name` and its slot, r1 to r3, and
-would as primary demand one of the two others (`ANY 1`). What Relay makes of it is not its business.
+Tests can freeze, kill, destroy and rebuild servers, and fail over as an operator or Patroni would. The servers are
+named r1 to r3. Each name is also the server's `application_name` and replication slot. A primary waits for either of
+the other two servers (`ANY 1`).
 
-Invariants: no process and no folder of it is left behind; a failover takes the standby that has received the most, so
-it keeps all that the quorum ever confirmed.
+A failover promotes the standby that has received the most WAL, so it keeps every confirmed commit. The cluster leaves
+no process or directory behind.
 """
 
 from __future__ import annotations
@@ -46,18 +46,18 @@ SETTINGS = {
     "max_connections": "200",
     "shared_buffers": "32MB",
     "min_wal_size": "32MB",
-    "wal_keep_size": "512MB",  # a standby finds what it lacks at a promoted one, which kept no slot for it
-    "wal_retrieve_retry_interval": "50ms",  # a standby that lost its primary looks for the next one this often
-    "dynamic_shared_memory_type": "mmap",  # in the data folder, so that nothing outlives a server that was killed
+    "wal_keep_size": "512MB",  # A newly promoted primary has no slot that retains WAL for the other standby.
+    "wal_retrieve_retry_interval": "50ms",  # How often a standby tries to find the new primary.
+    "dynamic_shared_memory_type": "mmap",  # Stored in the data directory, so a killed server leaks nothing.
 }
-"""For each of the three. They sync their writes: a quorum of servers that do not is none."""
+"""Settings for all three servers. `fsync` stays on, because a quorum means nothing without it."""
 
 _TEMPLATE = "relay_template"
 _IPC_RMID = 0
 
 
 class Cluster(Servers):
-    """Three servers in a folder, of which `primary` takes writes. Made by `three_servers`."""
+    """Three servers in one directory, of which `primary` accepts writes. Create it with `running_cluster`."""
 
     def __init__(self, folder: Path) -> None:
         self.primary = NAMES[0]
@@ -69,29 +69,31 @@ class Cluster(Servers):
 
     @property
     def standbys(self) -> tuple[str, ...]:
-        """The two that are not the primary, whether they live or not."""
+        """The names of the two standbys, whether or not they are running."""
         return tuple(name for name in NAMES if name != self.primary)
 
     @property
     def alive(self) -> tuple[str, ...]:
-        """The servers that run, frozen ones among them."""
+        """The names of the running servers, including frozen ones."""
         return tuple(name for name in NAMES if name in self._servers and self._servers[name].alive())
 
     def dsn(self, database: str = OWNER, *, only: str | None = None) -> str:
-        """The address for the owner, who is no superuser: of one server, or of all three, where it is the primary's."""
+        """Return the DSN for the owner role, which is not a superuser. It lists all servers unless `only` is given."""
         names = [only] if only else [self.primary, *self.standbys]
         hosts = ",".join(quote(str(self._sockets(name))) for name in names)
         login = f"{OWNER}:{self._credentials.owner.expose()}"
         return f"postgresql://{login}@/{database}?host={hosts}&port={PORT}&target_session_attrs=read-write"
 
     def superuser_dsn(self, name: str, database: str = DATABASE) -> str:
-        """The address of one server alone, for its superuser."""
+        """Return the superuser DSN of one server."""
         parts = urlsplit(self._credentials.url(self._sockets(name), superuser=True))
         return urlunsplit(parts._replace(path=f"/{database}"))
 
     async def alter_system(self, on: str | None = None, **settings: str | None) -> None:
-        """Set settings of a server, the primary if none is named; None takes back what was set. They are in force for
-        new sessions on return."""
+        """Change settings on a server, by default the primary. A value of None resets the setting.
+
+        The changes apply to new sessions by the time this returns.
+        """
         server = on or self.primary
         for name, value in settings.items():
             change = f"reset {name}" if value is None else f"set {name} = '{value}'"
@@ -102,67 +104,67 @@ class Cluster(Servers):
         async def reloaded() -> bool:
             return bool(await self.value(server, "select pg_conf_load_time() > $1", before))
 
-        await eventually(reloaded, DEADLINE, f"{server} has read its settings again")
+        await eventually(reloaded, DEADLINE, f"{server} reloaded its configuration")
 
     async def rename_standby(self, name: str, to: str) -> None:
-        """Have a standby call itself something else, under which nobody waits for it; `heal` takes it back."""
+        """Change a standby's `application_name`, so that it no longer counts toward the quorum. `heal` undoes it."""
         conninfo = self._conninfo(name, [other for other in NAMES if other != name])
         renamed = conninfo.replace(f"application_name={name}", f"application_name={to}")
         await self.alter_system(on=name, primary_conninfo=renamed)
         await self.streams(to)
 
     async def part(self, *names: str) -> None:
-        """Have standbys live on and follow nobody, as behind a network that is cut, until `join`."""
+        """Stop replication to these standbys, as in a network partition, until `reconnect`."""
         for name in names:
             await self.alter_system(on=name, primary_conninfo="")
             await self._is_cut_off(name)
 
     async def join(self, *names: str) -> None:
-        """Have standbys follow the primary again, whichever that is by now."""
+        """Make these standbys follow the current primary again."""
         for name in names:
             await self.alter_system(on=name, primary_conninfo=None)
 
-    # ---- machines that stop, and go on ----
+    # ---- Freezing servers ----
 
     def freeze(self, *names: str) -> None:
-        """Stop these servers in their tracks, the standbys if none is named: connections stay, and nothing is said."""
+        """Suspend these servers, by default the standbys. Their connections stay open but unresponsive."""
         for name in names or self.standbys:
             self._frozen[name] = self._stop_in_its_tracks(name)
 
     def thaw(self, *names: str) -> None:
-        """Let these go on, all if none is named; those that were not frozen are left alone."""
+        """Resume these servers, by default all. Servers that are not frozen are ignored."""
         for name in names or NAMES:
             for pid in reversed(self._frozen.pop(name, [])):
                 kill(pid, signal.SIGCONT)
 
-    # ---- machines that are lost, and come back ----
+    # ---- Losing and restoring servers ----
 
     def kill(self, name: str) -> None:
-        """End every process of a server at one moment, as a loss of power would; its folder stays."""
+        """Kill all of a server's processes at once, as in a power loss. Its data directory remains."""
         for pid in self._stop_in_its_tracks(name):
             kill(pid, signal.SIGKILL)
         self._frozen.pop(name, None)
         server = self._servers.pop(name)
-        assert wait_until(lambda: not server.alive(), DEADLINE), f"{name} does not die"
-        server.stop()  # gives back what is held for it
+        assert wait_until(lambda: not server.alive(), DEADLINE), f"{name} did not exit"
+        server.stop()  # Release the server's resources.
 
     def destroy(self, name: str) -> None:
-        """Lose a machine for good: its processes, if it has any, end at one moment, and its data folder with them."""
+        """Kill a server if it is running, and discard its data directory."""
         cluster = self._layout(name).cluster
         segment = _shared_memory(cluster)
         if name in self._servers:
             self.kill(name)
-        cluster.rename(self._lost(name))  # which takes no time, unlike removing it
-        ctypes.CDLL(None).shmctl(segment, _IPC_RMID, None)  # it has no folder any more whose next server would
+        cluster.rename(self._lost(name))  # Renaming is instant, unlike deleting.
+        ctypes.CDLL(None).shmctl(segment, _IPC_RMID, None)  # No restart in this directory will free the segment.
 
     async def start(self, name: str) -> None:
-        """Start a server that was killed, as a standby unless it is the primary."""
+        """Restart a killed server, as a standby unless it is the primary."""
         server = EmbeddedServer(self._folder, name, settings=self._settings(name))
         await asyncio.to_thread(server.start)
         self._servers[name] = server
 
     async def rebuild(self, name: str) -> None:
-        """Make a server anew as a standby, whatever it was, from a copy of the primary; returns when it streams."""
+        """Rebuild a server as a standby from a base backup of the primary, and wait until it streams."""
         assert name != self.primary
         if self._layout(name).cluster.exists():
             self.destroy(name)
@@ -173,7 +175,7 @@ class Cluster(Servers):
         await self.streams(name)
 
     async def streams(self, *names: str) -> None:
-        """Return when these stream from the primary and show what it had at the call; all standbys by default.
+        """Wait until these standbys, by default both, stream and have replayed the primary's current WAL.
 
         Raises `NotInTime`.
         """
@@ -190,13 +192,15 @@ class Cluster(Servers):
         await eventually(all_of_them, DEADLINE, f"{wanted} stream from {self.primary}")
 
     async def promote_furthest(self) -> str:
-        """Make the standby that has received more than the other the primary; the old one must be dead, or stand still
-        and never go on.
+        """Promote the standby that has received the most WAL, and return its name.
 
-        Answers its name when it takes writes that the quorum confirms, if the other lives to confirm them.
+        The old primary must be dead, or frozen and never resumed. If the other standby is alive, wait until it follows
+        the new primary.
         """
         lost = self.primary
-        assert lost not in self.alive or lost in self._frozen, "a primary that lives would go on beside the new one"
+        assert lost not in self.alive or lost in self._frozen, (
+            "the old primary is still running, which would cause a split brain"
+        )
         received = {name: await self._received(name) for name in self.standbys if name in self.alive}
         chosen = max(received, key=lambda name: received[name])
         await self.fetch(chosen, "select pg_promote(true, 60)")
@@ -204,14 +208,14 @@ class Cluster(Servers):
         others = [name for name in received if name != chosen]
         for other in others:
             await self._has_slot(other)
-            if lost in self._frozen:  # a standby that asks it first waits for its answer for ever
+            if lost in self._frozen:  # A standby that tries the frozen server first would hang forever.
                 await self.alter_system(on=other, primary_conninfo=self._conninfo(other, [chosen]))
         if others:
             await self.streams(*others)
         return chosen
 
     async def heal(self) -> None:
-        """Thaw what is frozen, take back changed settings, and make anew what is lost; returns when both stream."""
+        """Resume frozen servers, reset changed settings, rebuild lost servers, and wait until both standbys stream."""
         self.thaw()
         if self.primary not in self.alive:
             await self.promote_furthest()
@@ -225,11 +229,11 @@ class Cluster(Servers):
         await self.streams()
         await self.fetch(self.primary, f"alter role {OWNER} reset all")
 
-    # ---- databases ----
+    # ---- Databases ----
 
     @asynccontextmanager
     async def database(self) -> AsyncIterator[str]:
-        """The name of a fresh database of the owner, migrated already; dropped at the end, once the quorum is there."""
+        """Yield the name of a fresh, migrated database. On exit, heal the cluster and drop the database."""
         name = await self.create_database()
         try:
             yield name
@@ -238,16 +242,16 @@ class Cluster(Servers):
             await self.fetch(self.primary, f"drop database {name} with (force)")
 
     async def create_database(self) -> str:
-        """Make such a database, for as long as there is the cluster; answers its name."""
+        """Create a migrated database that lasts as long as the cluster, and return its name."""
         name = f"relay_{next(self._numbers)}"
         await self.fetch(self.primary, f"create database {name} template {_TEMPLATE} owner {OWNER}")
         await self.streams()
         return name
 
-    # ---- from nothing, and back to it ----
+    # ---- Setup and teardown ----
 
     async def begin(self) -> None:
-        """Make the three servers and the template of their databases."""
+        """Create the three servers and the template database."""
         await self.start(self.primary)
         self.kill(self.primary)
         await self.start(self.primary)
@@ -261,7 +265,7 @@ class Cluster(Servers):
             await database.close()
 
     def end(self) -> None:
-        """End everything that runs; the folders are left to whoever made them."""
+        """Kill all servers. The caller removes the directory."""
         self.thaw()
         for name in NAMES:
             if self._layout(name).cluster.exists():
@@ -269,13 +273,13 @@ class Cluster(Servers):
                 self.destroy(name)
             discard_sockets(self._sockets(name))
 
-    # ---- the parts ----
+    # ---- Internals ----
 
     def _layout(self, name: str) -> Layout:
         return Layout(self._folder, name)
 
     def _lost(self, name: str) -> Path:
-        """What a data folder is called that counts as gone; in the way of nothing, and removed with all the rest."""
+        """Return the path to which a destroyed server's data directory is moved."""
         return self._layout(name).home / f"{name}.lost"
 
     def _sockets(self, name: str) -> Path:
@@ -285,12 +289,12 @@ class Cluster(Servers):
     @property
     def _credentials(self) -> Credentials:
         credentials = read_credentials(self._layout(NAMES[0]).credentials)
-        assert credentials is not None, "the first server makes the passwords of all"
+        assert credentials is not None, "the first server has not created the shared credentials"
         return credentials
 
     def _settings(self, name: str) -> Mapping[str, str]:
-        """What a server is told: whom it follows as a standby, and for whom it waits as the primary."""
-        if not self._layout(name).cluster.exists():  # roles are made in it first, which would wait for standbys
+        """Return a server's settings for both the primary and the standby role."""
+        if not self._layout(name).cluster.exists():  # Creating the roles would block on standbys.
             return SETTINGS
         others = [other for other in NAMES if other != name]
         return {
@@ -336,7 +340,7 @@ class Cluster(Servers):
         publish(folder, layout)
 
     async def _has_slot(self, name: str) -> None:
-        """See to it that the primary has a slot for a standby, which nobody uses any more."""
+        """Ensure that the primary has a slot for the standby, and that a dead standby no longer holds it."""
         exists = "select from pg_replication_slots where slot_name = $1"
         if not await self.fetch(self.primary, exists, name):
             await self.fetch(self.primary, "select pg_create_physical_replication_slot($1::text, true)", name)
@@ -345,25 +349,24 @@ class Cluster(Servers):
             return not await self.fetch(self.primary, f"{exists} and active", name)
 
         if name not in self.alive:
-            await eventually(free, DEADLINE, f"the primary has noticed that {name} is gone")
+            await eventually(free, DEADLINE, f"the primary released the slot of {name}")
 
     async def _received(self, name: str) -> int:
-        """How far a standby has what the lost primary sent, once nothing more can come."""
+        """Wait until a standby has lost its primary, and return its last WAL position."""
         await self._is_cut_off(name)
         reached = "select greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0'::pg_lsn"
         return int(await self.value(name, reached))
 
     async def _is_cut_off(self, name: str) -> None:
-        """Return when a standby receives nothing any more."""
         receiver = "select from pg_stat_wal_receiver where status = 'streaming'"
 
         async def cut_off() -> bool:
             return not await self.fetch(name, receiver)
 
-        await eventually(cut_off, DEADLINE, f"{name} receives nothing any more")
+        await eventually(cut_off, DEADLINE, f"{name} stopped receiving WAL")
 
     def _stop_in_its_tracks(self, name: str) -> list[int]:
-        """Stop a server and then its children, since only it makes new ones; answers all of them."""
+        """Suspend a server and return its process ids. The postmaster goes first, so that it forks no more children."""
         if name in self._frozen:
             return self._frozen[name]
         pids = [self._servers[name].pid]
@@ -377,11 +380,11 @@ def _stop(pids: list[int]) -> None:
     for pid in pids:
         kill(pid, signal.SIGSTOP)
     if not wait_until(lambda: not any(map(_goes_on, pids)), DEADLINE):
-        raise NotInTime(f"not within {DEADLINE:g} s: {pids} stand still")
+        raise NotInTime(f"timed out after {DEADLINE:g} s waiting for processes {pids} to stop")
 
 
 def _goes_on(pid: int) -> bool:
-    """Whether a process could still do something."""
+    """Return whether a process exists and is neither stopped nor a zombie."""
     if look_up(pid) is None:
         return False
     with contextlib.suppress(OSError):
@@ -390,7 +393,7 @@ def _goes_on(pid: int) -> bool:
 
 
 def _shared_memory(cluster: Path) -> int:
-    """The number of the segment by which a server knows its folder to be in use; -1, which is nobody's, if unknown."""
+    """Return the id of the shared memory segment that marks a data directory as in use, or -1 if unknown."""
     lines = (read_or_none(cluster / "postmaster.pid") or "").splitlines() + [""] * 7
     _, _, number = lines[6].strip().rpartition(" ")
     return int(number) if number else -1
@@ -398,7 +401,7 @@ def _shared_memory(cluster: Path) -> int:
 
 @contextmanager
 def three_servers() -> Iterator[Cluster]:
-    """Three servers that stream, in a folder of their own; everything is gone at the end of the block."""
+    """Run a cluster in a temporary directory, and remove it on exit."""
     with throwaway_folder() as folder:
         cluster = Cluster(folder)
         try:
@@ -410,14 +413,14 @@ def three_servers() -> Iterator[Cluster]:
 
 @pytest.fixture(scope="session")
 def session_cluster() -> Iterator[Cluster]:
-    """Three servers for all tests that need them; `cluster` is what a test asks for."""
+    """The cluster that the whole session shares. Tests use the `cluster` fixture instead."""
     with three_servers() as cluster:
         yield cluster
 
 
 @pytest.fixture
 async def cluster(session_cluster: Cluster) -> AsyncIterator[Cluster]:
-    """Three servers of which both standbys stream, whatever the test before has done to them."""
+    """The shared cluster, healed after the previous test."""
     await session_cluster.heal()
     yield session_cluster
     session_cluster.thaw()
@@ -425,6 +428,6 @@ async def cluster(session_cluster: Cluster) -> AsyncIterator[Cluster]:
 
 @pytest.fixture
 async def cluster_database(cluster: Cluster) -> AsyncIterator[str]:
-    """The name of a fresh, migrated database of one test."""
+    """The name of a fresh, migrated database in the cluster."""
     async with cluster.database() as name:
         yield name

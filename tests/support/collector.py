@@ -1,4 +1,4 @@
-"""A collector of spans: a real HTTP server on loopback that reads OTLP as the protocol's own definition has it."""
+"""An OTLP span collector on loopback that parses requests with the official protobuf definitions."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from opentelemetry.proto.trace.v1.trace_pb2 import Span
 
 
 class Collector:
-    """Keeps every span. `status` is what it answers; `silent` has it answer nothing until the end."""
+    """Records every span and responds with `status`. If `silent` is true, it never responds."""
 
     def __init__(self, *, status: int = 200, silent: bool = False) -> None:
         self.status = status
@@ -49,7 +49,6 @@ class Collector:
 
     @property
     def url(self) -> str:
-        """The setting's value."""
         return f"http://127.0.0.1:{self._server.server_port}"
 
     def __enter__(self) -> Self:
@@ -65,11 +64,9 @@ class Collector:
         self._server.server_close()
 
     def wait_for_end(self) -> None:
-        """Return when this is over."""
         self._over.wait()
 
     def take(self, path: str, content_type: str, body: bytes) -> None:
-        """Read one request."""
         request = ExportTraceServiceRequest.FromString(body)
         with self._came:
             self.requests.append((path, content_type))
@@ -82,18 +79,18 @@ class Collector:
             self._came.notify_all()
 
     def until(self, count: int, within: float = 60.0) -> list[Span]:
-        """Wait for so many spans."""
+        """Wait for `count` spans, and return all spans received."""
         with self._came:
             came = self._came.wait_for(lambda: len(self.spans) >= count, within)
-            assert came, f"{len(self.spans)} of {count} spans came: {[span.name for span in self.spans]}"
+            assert came, f"received {len(self.spans)} of {count} spans: {[span.name for span in self.spans]}"
             return list(self.spans)
 
     def until_asked(self, within: float = 60.0) -> None:
-        """Wait for a request, whatever became of it."""
+        """Wait for any request, whether or not it was accepted."""
         with self._came:
-            assert self._came.wait_for(lambda: bool(self.requests), within), "nobody asked"
+            assert self._came.wait_for(lambda: bool(self.requests), within), "the collector received no request"
 
 
 def attributes(of: Any) -> dict[str, Any]:
-    """The attributes of a span or a resource as plain values."""
+    """Return the attributes of a span or resource as plain values."""
     return {each.key: getattr(each.value, each.value.WhichOneof("value")) for each in of.attributes}

@@ -1,7 +1,7 @@
-"""What the files for containers say, read without a container engine.
+"""Read the Compose file and the Dockerfile without a container engine.
 
-The compose file is read by compose itself, whose program a package brings; the Dockerfile by a few lines here, which
-know the instructions that ours has and refuse any other.
+Docker Compose itself parses the Compose file. The Dockerfile parser here supports only the instructions that Relay's
+Dockerfile uses, and rejects any other.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from typing import Any
 from tests.docs.tree import ROOT
 
 PROGRAMS = Path(sysconfig.get_path("scripts"))
-COMPOSE = (PROGRAMS / "docker-compose", "--env-file", os.devnull)  # and not what a person has in .env
+COMPOSE = (PROGRAMS / "docker-compose", "--env-file", os.devnull)  # Ignore the developer's .env file.
 HADOLINT = PROGRAMS / "hadolint"
 ASK_SECONDS = 30.0
 
 
 def ask(*command: str | Path, **environment: str) -> subprocess.CompletedProcess[str]:
-    """Run a program that only looks, in the project's folder."""
+    """Run a read-only command in the project root."""
     return subprocess.run(
         command,
         cwd=ROOT,
@@ -40,7 +40,7 @@ def ask(*command: str | Path, **environment: str) -> subprocess.CompletedProcess
 
 
 def compose(**environment: str) -> dict[str, Any]:
-    """The compose file as compose understands it, with these variables. Raises `AssertionError` where it does not."""
+    """Return the Compose configuration, resolved with these variables. Raise `AssertionError` if it is invalid."""
     told = ask(*COMPOSE, "config", "--format", "json", **environment)
     assert (told.returncode, told.stderr) == (0, "")
     document: dict[str, Any] = json.loads(told.stdout)
@@ -49,7 +49,7 @@ def compose(**environment: str) -> dict[str, Any]:
 
 @dataclass(frozen=True, slots=True)
 class Stage:
-    """One stage of the Dockerfile, with what it has from the stages below it. `steps` are its own alone."""
+    """A Dockerfile stage, including the settings that it inherits. `steps` are not inherited."""
 
     environment: Mapping[str, str] = field(default_factory=dict)
     entrypoint: tuple[str, ...] = ()
@@ -60,7 +60,7 @@ class Stage:
 
 
 def dockerfile() -> dict[str, Stage]:
-    """The stages of the Dockerfile by name."""
+    """Return the Dockerfile's stages by name."""
     stages: dict[str, Stage] = {}
     name = ""
     text = re.sub(r"^#.*\n", "", (ROOT / "Dockerfile").read_text(), flags=re.MULTILINE).replace("\\\n", " ")
@@ -92,4 +92,4 @@ def _with(stage: Stage, instruction: str, rest: str) -> Stage:
         case "EXPOSE":
             return stage
         case _:
-            raise AssertionError(f"an instruction that nobody here knows: {instruction}")
+            raise AssertionError(f"unsupported Dockerfile instruction: {instruction}")

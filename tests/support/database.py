@@ -1,7 +1,6 @@
-"""A migrated database for each test, cloned from a template on one real server.
+"""PostgreSQL fixtures. Each test gets a migrated database, cloned from a template on one shared server.
 
-Owns the fixtures that touch PostgreSQL. The server's files are thrown away at the end, so it may skip the disk; the
-product never does.
+The server is disposable, so it runs without `fsync`.
 """
 
 from __future__ import annotations
@@ -23,11 +22,11 @@ from relay.store.db.migrate import migrate
 from tests.support.postgres import RELAXED, throwaway_server
 from tests.support.run import is_in_memory
 
-# When autovacuum comes by is the clock's doing, and it changes plans and what a statement touches. A test that wants a
-# vacuum or statistics asks for them.
+# Autovacuum runs at unpredictable times and changes query plans and buffer counts. Tests that need a vacuum or
+# statistics run them explicitly.
 _SETTINGS = {**RELAXED, "autovacuum": "off", "max_connections": "200", "min_wal_size": "32MB", "max_wal_size": "192MB"}
 TEMPLATE = "relay_template"
-"""The migrated database that is cloned."""
+"""The migrated database that tests clone."""
 
 _numbers = count(1)
 _migrated_on: dict[Server, date] = {}
@@ -35,21 +34,21 @@ _migrated_on: dict[Server, date] = {}
 
 @dataclass(frozen=True, slots=True)
 class Server:
-    """A running server and its superuser's address; `RELAY_TEST_DATABASE_URL` names one to use instead of our own.
+    """A running PostgreSQL server. Set `RELAY_TEST_DATABASE_URL` to use an existing one.
 
-    `cloning` is how it clones a database most quickly.
+    `cloning` is the fastest `create database` strategy for this server.
     """
 
     superuser_dsn: str
     cloning: str = ""
 
     def dsn(self, database: str) -> str:
-        """The same address with another database."""
+        """Return the superuser DSN for a database."""
         parts = urlsplit(self.superuser_dsn)
         return urlunsplit(parts._replace(path=f"/{database}"))
 
     async def run(self, sql: str) -> None:
-        """Run one statement as the superuser, outside of a transaction."""
+        """Run one statement as the superuser, outside a transaction."""
         connection = await asyncpg.connect(self.superuser_dsn)
         try:
             await connection.execute(sql)
@@ -57,17 +56,17 @@ class Server:
             await connection.close()
 
     async def clone(self, template: str, name: str, owner: str = "default") -> str:
-        """Make a database like another one; answers its address."""
+        """Create a database from a template, and return its DSN."""
         await self.run(f"create database {name} template {template} owner {owner} {self.cloning}")
         return self.dsn(name)
 
     async def drop(self, name: str) -> None:
-        """Drop a database, whoever uses it."""
+        """Drop a database, even if it has open connections."""
         await self.run(f"drop database {name} with (force)")
 
     @asynccontextmanager
     async def copy_of(self, template: str) -> AsyncIterator[str]:
-        """The address of a clone that is gone afterwards, with all that was written to it."""
+        """Yield the DSN of a clone, and drop the clone on exit."""
         name = f"relay_test_{os.getpid()}_{next(_numbers)}"
         dsn = await self.clone(template, name)
         try:
@@ -93,7 +92,7 @@ def _with_template(server: Server) -> Iterator[Server]:
 
 
 async def _have_todays_template(server: Server) -> None:
-    """A migration makes the partitions around its day, so a run that passes midnight needs another."""
+    """Rebuild the template after midnight, because migrations create the partitions around the current day."""
     today = datetime.now(UTC).date()
     if _migrated_on.get(server) != today:
         await server.run(f"drop database if exists {TEMPLATE}")
@@ -112,7 +111,7 @@ async def _migrate(dsn: str) -> None:
 
 @pytest.fixture
 async def database_dsn(database_server: Server) -> AsyncIterator[str]:
-    """The address of a fresh, migrated database for one test."""
+    """The DSN of a fresh, migrated database."""
     await _have_todays_template(database_server)
     async with database_server.copy_of(TEMPLATE) as dsn:
         yield dsn
@@ -128,7 +127,7 @@ async def database(database_dsn: str) -> AsyncIterator[Database]:
 
 @pytest.fixture(scope="module")
 def shared_dsn(database_server: Server) -> Iterator[str]:
-    """A database for all tests of a module: making one takes longer than most of them."""
+    """The DSN of a database that a module's tests share, because cloning takes longer than most of them."""
     name = "relay_test_shared"
     yield asyncio.run(database_server.clone(TEMPLATE, name))
     asyncio.run(database_server.drop(name))

@@ -1,4 +1,4 @@
-"""Days that are missing, as if no maintainer had run for long; and days that are long gone, as if Relay were older."""
+"""Manipulate daily partitions, to simulate missed maintenance or an older installation."""
 
 from __future__ import annotations
 
@@ -63,9 +63,9 @@ where $4::interval is not null and $2::date is not null and delivery_id = any (a
 
 
 async def age(database: Database, receipts: list[UUID], days: int) -> list[UUID]:
-    """Let events be so many days older, with all that belongs to them, in a day of their own; answers their ids then.
+    """Move events and their related rows `days` days into the past, and return their new receipt ids.
 
-    All of them have to be of one day.
+    All events must be from the same day.
     """
     (day,) = {ids.day_of(each) for each in receipts}
     then = day - timedelta(days=days)
@@ -80,6 +80,6 @@ async def age(database: Database, receipts: list[UUID], days: int) -> list[UUID]
 
 
 async def make_day(database: Database, parent: str, day: date) -> None:
-    """Make the partition of a day, unless there is one."""
+    """Create a day's partition if it does not exist."""
     async with database.connection() as connection:
         await connection.execute(_MAKE_DAY.format(parent=parent, day=day, next=day + timedelta(days=1)))

@@ -1,4 +1,4 @@
-"""Deliveries, addresses and answers for tests, with one field changed where a test cares."""
+"""Factories for claimed deliveries and destinations. Tests override only the fields that they care about."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ PAYLOAD = b'{"type":"order.paid","amount":4999}'
 
 
 def new_id() -> UUID:
-    """An id of now."""
+    """Return a UUIDv7 for the current time."""
     return ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
 
 
 def claimed(**changes: Any) -> ClaimedDelivery:
-    """A claimed delivery, first attempt, of now."""
+    """Return a delivery that was just claimed for its first attempt."""
     receipt = changes.get("receipt_id", new_id())
     fields: dict[str, Any] = {
         "id": ids.delivery_id(receipt, os.urandom(ids.SIBLING_BYTES)),
@@ -53,7 +53,7 @@ def claimed(**changes: Any) -> ClaimedDelivery:
 
 
 def destination(**changes: Any) -> Destination:
-    """An endpoint on loopback with Relay's own signature."""
+    """Return a loopback destination with Relay's signature profile."""
     fields: dict[str, Any] = {
         "endpoint_id": new_id(),
         "tenant": "acct_default",

@@ -1,4 +1,4 @@
-"""A dispatcher in the test's own loop, on a real database and real sockets, with what tests need around it."""
+"""Run a dispatcher on the test's event loop, with a real database and real sockets."""
 
 from __future__ import annotations
 
@@ -22,7 +22,6 @@ from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
 from relay.domain.egress.policy import EgressPolicy
-from relay.domain.endpoints.chat import transport_of
 from relay.domain.endpoints.config import Destination, EndpointConfig, SignatureProfile
 from relay.domain.events.envelope import Envelope
 from relay.domain.runtime import Ambient
@@ -41,8 +40,8 @@ from relay.store.queue.acks import Acks
 from relay.store.queue.announcements import Announcing
 from relay.store.queue.deliveries import DEFAULT_GATES, Gates, Queue
 from relay.store.queue.wakeups import WakeupListener, WakeupSender
-from relay.transports.chat import Platforms
-from relay.transports.registry import Prepared, prepare
+from relay.transports.base import Platforms, Prepared
+from relay.transports.registry import prepare, transport_of
 from tests.support.deliveries import PAYLOAD, new_id
 from tests.support.scripted_dns import scripted_resolver
 from tests.support.world import Ear, real_ambient
@@ -52,8 +51,9 @@ SECRET = "whsec_" + "A" * 43 + "="
 OPEN = EgressPolicy(allow_private=True, require_https=False, allowed_ports=None)
 DEFAULT_PLATFORMS = Platforms()
 PATIENT_SECONDS = 40.0
-"""How long a send may take, and its receiver say nothing: longer than a test, or a machine that is short of time, lets
-anybody wait, and within the lease. What a test keeps waiting is there when the test goes on."""
+"""Send timeout that is longer than any test waits, even on a slow machine, and shorter than the lease. A request that a
+test holds open therefore stays in flight.
+"""
 PATIENT = SendLimits(
     connect_seconds=PATIENT_SECONDS,
     silence_seconds=PATIENT_SECONDS,
@@ -72,7 +72,7 @@ TUNING = Tuning(
 
 
 class House:
-    """One database with everything to fill it, send from it and look into it.
+    """A database with helpers to create endpoints and events, run dispatchers, and inspect the results.
 
     Without `housekeeping`, its dispatchers do not maintain partitions, prune, roll up statistics or measure the queue.
     """
@@ -88,8 +88,10 @@ class House:
         self.ear = Ear()
 
     async def endpoint(self, url: str, **config: Any) -> UUID:
-        """A new endpoint of the default tenant that answers, without a limit to its rate unless one is given; a
-        `secret` of its own stands among the fields."""
+        """Create an endpoint in the default tenant, and mark it as having responded before.
+
+        It has no effective rate limit unless `config` sets one. `config` may also include `secret`.
+        """
         secret = config.pop("secret", SECRET)
         rate = {"rate_per_second": 100_000, "burst": 100_000}
         fields = {"name": f"n-{os.urandom(4).hex()}", "url": url, **rate, **config}
@@ -100,45 +102,44 @@ class House:
         return made.id
 
     async def event(self, *endpoints: UUID, payload: bytes = PAYLOAD) -> UUID:
-        """Append one event that is owed to these endpoints, and wake the dispatchers; answers its receipt's id."""
+        """Append one event for these endpoints, wake the dispatchers, and return the receipt id."""
         return (await self.events(1, *endpoints, payload=payload))[0]
 
     async def events(self, number: int, *endpoints: UUID, payload: bytes = PAYLOAD) -> list[UUID]:
-        """The same for several events in one append."""
+        """Append several events in one transaction, wake the dispatchers, and return the receipt ids."""
         receipts = await self.append(self.database, number, *endpoints, payload=payload)
         await WakeupSender(self.database).send()
         return receipts
 
     async def append(self, over: Database, number: int, *endpoints: UUID, payload: bytes = PAYLOAD) -> list[UUID]:
-        """The same, by way of another pool or connection, and nobody is woken."""
+        """Append events through the given pool, without waking the dispatchers."""
         snapshot = await self.endpoints.snapshot()
         group = [_addition(endpoints, payload, snapshot.partitions[TENANT]) for _ in range(number)]
         await Journal(over, key_retention_seconds=60).append(snapshot.versions, group)
         return [addition.envelope.receipt_id for addition in group]
 
     async def receipt(self, receipt: UUID) -> ReceiptView:
-        """The receipt as it is now."""
         view = await self.receipts.get(TENANT, receipt)
         assert view is not None
         return view
 
     async def delivery(self, receipt: UUID) -> DeliveryView:
-        """The one delivery of a receipt as it is now."""
+        """Return the receipt's only delivery."""
         (delivery,) = (await self.receipt(receipt)).deliveries
         return delivery
 
     async def chat(self, url: str, **config: Any) -> UUID:
-        """A new chat endpoint; its token is its `secret`."""
+        """Create a chat endpoint. Pass its token as `secret`."""
         fields = {"transport": transport_of(url), "signature": SignatureProfile.NONE, **config}
         return await self.endpoint(url, **fields)
 
     async def execute(self, sql: str, *arguments: object) -> None:
-        """Change rows as no part of Relay would."""
+        """Run SQL directly, bypassing the store."""
         async with self.database.connection() as connection:
             await connection.execute(sql, *arguments)
 
     async def pass_time(self, seconds: float) -> None:
-        """Let so much time pass for everything that is owed and for its lanes, and wake the dispatchers."""
+        """Simulate elapsed time for pending deliveries and blocked endpoints, and wake the dispatchers."""
         await self.execute(
             "update deliveries set due_at = due_at - $1::float8 * interval '1 second',"
             " generation_started_at = generation_started_at - $1::float8 * interval '1 second'"
@@ -153,7 +154,7 @@ class House:
         await WakeupSender(self.database).send()
 
     async def cut_connections(self, name: str) -> None:
-        """Cut every connection that calls itself so."""
+        """Terminate every connection with this `application_name`."""
         connection = await asyncpg.connect(self.dsn)
         try:
             await connection.execute(
@@ -178,11 +179,11 @@ class House:
         broker: Broker | None = None,
         within: float | None = None,
     ) -> AsyncIterator[Running]:
-        """A dispatcher that runs inside the block and is stopped in order at its end, if it is not stopped before.
+        """Run a dispatcher inside the block, and stop it gracefully on exit.
 
-        `within` limits its database calls. Platforms may be one for all, or chosen for each destination. A send may
-        take `timeout_seconds`, unless its endpoint says otherwise. Hostnames do not resolve unless `limits` names a
-        scripted resolver.
+        `database_timeout` limits its database calls. `platforms` is either one value or a function of the destination.
+        `timeout_seconds` limits each send, unless the endpoint overrides it. Hostnames do not resolve unless `limits`
+        names a scripted resolver.
         """
         connecting = {} if within is None else {"connect_seconds": within}
         listening = {} if within is None else {**connecting, "answer_seconds": within}
@@ -224,7 +225,7 @@ class House:
                 await announces.close()
 
     async def until(self, holds: Callable[[], bool], within: float = DEADLINE) -> None:
-        """Return once `holds()`, looked at after each happening. Raises `TimeoutError`."""
+        """Wait until the condition is true, checking after each telemetry event. Raises `TimeoutError`."""
         await self.ear.until(holds, within)
 
     async def more_rounds(self, loop, count):
@@ -237,13 +238,13 @@ class House:
         await self.until(lambda: rounds() >= wanted)
 
     def heard(self, kind: type[Happening]) -> list[Any]:
-        """Everything of one kind that was emitted so far."""
+        """Return the telemetry events of one type that were emitted so far."""
         return self.ear.of(kind)
 
 
 @dataclass(frozen=True, slots=True)
 class Running:
-    """A dispatcher that runs: set `stop` to end it, then await `task`."""
+    """A running dispatcher. To stop it, set `stop` and await `task`."""
 
     stop: asyncio.Event
     task: asyncio.Task[None]

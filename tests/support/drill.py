@@ -1,8 +1,8 @@
-"""Drills: Relay is broken on purpose in one way, and whoever is on call must see which way that is.
+"""Failure drills: break Relay in one way, and check that the alerts identify that failure.
 
-Owns the ways in which it may break, with what tells of each, and what all drills have in common: a real Relay under
-load that a real Prometheus watches with the rules of `ops`, at a pace of seconds. `docs/operations.md` has a row for
-each way. Rules that only a slow machine would raise have other thresholds here: nothing is claimed about time.
+Each drill runs Relay under load while a real Prometheus evaluates the rules in `ops`, sped up to take seconds.
+`docs/operations.md` has a row for each failure mode. Latency alerts get higher thresholds, so that a slow test machine
+does not trigger them.
 """
 
 from __future__ import annotations
@@ -20,16 +20,16 @@ from tests.support.programs import Programs
 from tests.support.prometheus import MISSED_SCRAPES, Alert, Pace, Prometheus, targets_of
 
 DEADLINE = 60.0
-"""For each single thing that is waited for; the machine may be busy with other tests."""
+"""Timeout for each wait. It is generous because other tests may load the machine."""
 
 
 @dataclass(frozen=True, slots=True)
 class Mode:
-    """One way in which Relay may break.
+    """One way in which Relay can fail.
 
-    `name` is what the table of `docs/operations.md` calls it, `alert` what fires and `reason` its label, where that is
-    what tells. `series` is an expression that is true meanwhile. Of all alerts that page, none but `alert` may fire,
-    and that only if it `pages`.
+    `name` is the row in `docs/operations.md`. `alert` is the alert that must fire, and `reason` is its `reason` label,
+    if that identifies the failure. `series` is an expression that is true during the failure. No alert may page, except
+    `alert` if `pages` is true.
     """
 
     name: str
@@ -38,7 +38,7 @@ class Mode:
     pages: bool = False
     reason: str | None = None
     threshold: float | None = None
-    """Instead of the alert's own, in seconds."""
+    """Overrides the alert's threshold, in seconds."""
 
 
 MODES: Mapping[str, Mode] = {
@@ -75,19 +75,19 @@ MODES: Mapping[str, Mode] = {
         reason="database_unavailable",
     ),
 }
-"""By the names of the drills."""
+"""The failure modes by drill name."""
 
 _NEVER = 1_000_000.0
 _ONLY_SLOW = {"RelayCommitSlow": _NEVER, "RelayCommitVerySlow": _NEVER, "RelayQueueLate": 600.0}
 _BY_THE_MINUTE = frozenset({"RelayLoopSilent"})
-"""Loops renew their success once a minute, at whatever pace a test goes."""
+"""Loops report success once a minute, however much a test speeds up the rules."""
 
 _QUICKER = 100
 
 
 @dataclass(slots=True)
 class Drill:
-    """A Relay that is watched, while something is done to it. `watching` makes one."""
+    """A monitored Relay installation. Create it with `running_drill`."""
 
     mode: Mode
     installation: Installation
@@ -98,7 +98,7 @@ class Drill:
     events: list[Event] = field(default_factory=list)
 
     async def post(self, count: int, *, kilobytes: int = 0) -> None:
-        """Have so many more events accepted, however often that has to be tried. Nothing compresses their size."""
+        """Post `count` more events, retrying until each is accepted. `kilobytes` sets a random payload's size."""
         begin = len(self.events)
         more = numbered(begin + count)[begin:]
         if kilobytes:
@@ -108,7 +108,7 @@ class Drill:
         await self.producer.post(more, 2 * DEADLINE)
 
     async def is_told(self) -> Alert:
-        """Wait until the mode's alert fires, and its series says so; answers the alert."""
+        """Wait until the failure mode's alert fires and its expression is true. Return the alert."""
         fired = await self.prometheus.until_firing(self.mode.alert, DEADLINE)
         await self.prometheus.until(self.mode.series, DEADLINE)
         if self.mode.reason is not None:
@@ -117,7 +117,7 @@ class Drill:
         return fired[0]
 
     async def readiness(self) -> tuple[int, dict[str, str]]:
-        """What `/readyz` says: its status and its checks."""
+        """Return the status code and checks of `/readyz`."""
 
         def ask() -> tuple[int, dict[str, str]]:
             with api(self.gateway) as client:
@@ -127,8 +127,10 @@ class Drill:
         return await asyncio.to_thread(ask)
 
     async def is_over(self) -> None:
-        """Wait until everything that was accepted has been acked and nothing rings or is not ready any more, and look
-        back: nothing else has paged, and the verification finds nothing wrong."""
+        """Wait until all events are delivered, the alert has resolved, and the gateway is ready.
+
+        Then assert that no other alert paged and that `relay verify` passes.
+        """
         await self.installation.all_closed(len(self.events), 2 * DEADLINE)
         assert self.producer.accepted.keys() == {event.key for event in self.events}
         await self.prometheus.until_quiet(self.mode.alert, DEADLINE)
@@ -138,7 +140,7 @@ class Drill:
             raise NotInTime(f"{late}: {await self.readiness()}") from None
         paged = self.prometheus.query('max_over_time(ALERTS{alertstate="firing", severity="page"}[1h])')
         expected = {self.mode.alert} if self.mode.pages else set()
-        assert {page.labels["alertname"] for page in paged} == expected, f"these paged: {paged}"
+        assert {page.labels["alertname"] for page in paged} == expected, f"alerts that paged: {paged}"
         verified = await asyncio.to_thread(self.installation.run, "verify")
         assert verified.returncode == 0, verified.stdout + verified.stderr
 
@@ -147,7 +149,7 @@ class Drill:
         return status == 200
 
     def all_promised(self) -> set[str]:
-        """The delivery ids that the senders were told."""
+        """Return the delivery ids from all 202 responses."""
         return {owed["id"] for reply in self.producer.accepted.values() for owed in reply.json()["deliveries"]}
 
 
@@ -155,7 +157,7 @@ class Drill:
 async def watching(
     mode: Mode, programs: Programs, installation: Installation, **of_dispatcher: str
 ) -> AsyncIterator[Drill]:
-    """A gateway and a dispatcher that run until the end of the block, and the Prometheus that has seen them well."""
+    """Run a gateway, a dispatcher and Prometheus. Yield once Prometheus has scraped both services."""
     gateway, dispatcher = installation.gateway(), installation.dispatcher(**of_dispatcher)
     await asyncio.to_thread(lambda: (gateway.started, dispatcher.started))
     thresholds = _ONLY_SLOW | ({} if mode.threshold is None else {mode.alert: mode.threshold})

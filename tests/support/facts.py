@@ -1,4 +1,4 @@
-"""Attempts as they are told of, for whoever listens."""
+"""A factory for the attempt records that telemetry listeners receive."""
 
 from uuid import UUID
 
@@ -18,7 +18,7 @@ def attempt(
     send: float = 0.02,
     delivery: float | None = 0.04,
 ) -> AttemptFact:
-    """A recorded attempt, by default a success."""
+    """Return a recorded attempt, by default a successful one."""
     return AttemptFact(
         DELIVERY,
         RECEIPT,

@@ -41,7 +41,7 @@ EMBEDDED = _EMBEDDED.split()
 
 
 def samples(cidr: str) -> tuple[str, str, str]:
-    """The first, the middle and the last address of a range."""
+    """Return the first, middle and last address of a range."""
     addresses = ip_network(cidr)
     return str(addresses[0]), str(addresses[addresses.num_addresses // 2]), str(addresses[-1])
 
@@ -154,20 +154,20 @@ class Trap:
             listener.close()
 
     def url(self, host: str) -> str:
-        """A url that leads here, if the host is this machine."""
+        """Return a URL with this host and the trap's port."""
         return f"http://{host}:{self.port}/hook"
 
     def wait_for(self, connections: int, within: float = 30.0) -> None:
-        """Return once so many have connected. Raises `AssertionError`."""
+        """Wait for this many connections. Raises `AssertionError`."""
         with self._changed:
             if not self._changed.wait_for(lambda: self.connections >= connections, within):
-                raise AssertionError(f"{self.connections} connected, not {connections}")
+                raise AssertionError(f"got {self.connections} of {connections} connections")
 
     def _count(self, listener: socket.socket) -> None:
         while True:
             try:
                 connection, _ = listener.accept()
-            except OSError:  # the trap is taken away
+            except OSError:  # The listener was shut down.
                 return
             connection.close()
             with self._changed:

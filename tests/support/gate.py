@@ -1,7 +1,7 @@
-"""A receiver whose every answer the test gives by hand, so that something can happen exactly between two steps.
+"""A receiver that responds only when the test says so, which lets a test act while a request is in flight.
 
-It runs on the test's own event loop. A request is handed over when its body is there in whole; until it is answered,
-its connection stays open and says nothing.
+It runs on the test's event loop. A request becomes available once its whole body has arrived. Its connection stays open
+until the test responds.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ LOOPBACK = "127.0.0.1"
 
 @dataclass(frozen=True, slots=True)
 class Visit:
-    """A request that waits for its answer; header names are in lower case."""
+    """A request that is waiting for its response. Header names are lowercase."""
 
     headers: Mapping[str, str]
     body: bytes
@@ -26,22 +26,20 @@ class Visit:
 
     @property
     def delivery_id(self) -> str:
-        """Which delivery it is an attempt of."""
         return self.headers["relay-delivery-id"]
 
     @property
     def attempt(self) -> int:
-        """Which attempt it says it is."""
         return int(self.headers["relay-attempt"])
 
     def answer(self, status: int = 200, *, retry_after: int | None = None) -> None:
-        """Answer, and keep the connection. Whoever asked may be gone."""
+        """Send a response and keep the connection open. The client may already have disconnected."""
         header = b"" if retry_after is None else b"retry-after: %d\r\n" % retry_after
         self.writer.write(b"HTTP/1.1 %d Said\r\n%bcontent-length: 0\r\n\r\n" % (status, header))
 
 
 class Gate:
-    """The receiver; use it as an async context manager."""
+    """The receiver. Use it as an async context manager."""
 
     def __init__(self) -> None:
         self._visits: asyncio.Queue[Visit] = asyncio.Queue()
@@ -59,12 +57,12 @@ class Gate:
         await self.die()
 
     async def rise(self) -> None:
-        """Listen, where it did before if it died."""
+        """Start listening. A restart reuses the previous port."""
         self._server = await asyncio.start_server(self._serve, LOOPBACK, self._port)
         self._port = self._server.sockets[0].getsockname()[1]
 
     async def die(self) -> None:
-        """Listen no more, and leave whoever waits without an answer."""
+        """Stop listening, and close all connections without responding."""
         assert self._server is not None
         self._server.close()
         for writer in self._writers:
@@ -73,21 +71,20 @@ class Gate:
 
     @property
     def url(self) -> str:
-        """Where it listens."""
         return f"http://{LOOPBACK}:{self._port}/gate"
 
     @property
     def waiting(self) -> int:
-        """How many requests nobody has taken yet."""
+        """The number of requests that the test has not taken yet."""
         return self._visits.qsize()
 
     async def visit(self, within: float) -> Visit:
-        """The next request. Raises `TimeoutError`."""
+        """Return the next request. Raises `TimeoutError`."""
         async with asyncio.timeout(within):
             return await self._visits.get()
 
     async def visits(self, count: int, within: float) -> list[Visit]:
-        """The next so many requests. Raises `TimeoutError`."""
+        """Return the next `count` requests. Raises `TimeoutError`."""
         async with asyncio.timeout(within):
             return [await self._visits.get() for _ in range(count)]
 

@@ -1,7 +1,6 @@
-"""Real payloads: what GitHub sent to its users' webhooks, as `@octokit/webhooks-examples` publishes it on npm.
+"""Real GitHub webhook payloads from the npm package `@octokit/webhooks-examples`.
 
-Each payload is the exact bytes
-of its place in the file: pretty-printed, with the escapes and the numbers as they were found there.
+Each payload keeps its exact bytes from the package's file, including indentation, escapes and number formats.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ class _Event(msgspec.Struct):
 
 @dataclass(frozen=True, slots=True)
 class Payload:
-    """One payload. `event` is GitHub's name for what happened, like `pull_request`."""
+    """One payload. `event` is GitHub's event name, such as `pull_request`."""
 
     event: str
     body: bytes

@@ -1,4 +1,4 @@
-"""HAProxy with the settings of ``docs/deployment.md``: the machine's own program, or Debian's package."""
+"""Run HAProxy with the configuration from ``docs/deployment.md``."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ STOP_SECONDS = 20.0
 
 @dataclass(frozen=True, slots=True)
 class HAProxy:
-    """The program, and the environment in which it finds its libraries."""
+    """The HAProxy executable and the environment that it needs."""
 
     path: str
     environment: Mapping[str, str]
 
     def says(self, folder: Path, settings: str) -> subprocess.CompletedProcess[str]:
-        """What it says of settings, which it reads and does not carry out."""
+        """Validate a configuration without running it."""
         return subprocess.run(
             [self.path, "-c", "-f", _file(folder, settings)],
             env=self.environment,
@@ -38,7 +38,7 @@ class HAProxy:
 
     @contextmanager
     def running(self, folder: Path, settings: str) -> Iterator[None]:
-        """Run it inside the block."""
+        """Run HAProxy inside the block."""
         process = subprocess.Popen([self.path, "-db", "-f", _file(folder, settings)], env=self.environment)
         try:
             yield

@@ -1,8 +1,8 @@
-"""Relay's real processes, for the tests of the whole: started, watched, stopped, killed, and never left behind.
+"""Start, monitor and stop real Relay processes for system tests.
 
-An installation is a database and the commands that run on it, each with an environment of its own in which nothing is
-inherited but the PATH. Its folder is the processes' HOME, which is also how they are found again, workers and all.
-Every wait has a deadline; what a test learns from a database or a page, it asks for again until it holds.
+An installation is a database and the commands that run against it. The commands inherit only `PATH`. Their `HOME` is
+the installation's directory, which is also how cleanup finds every process, including workers. Every wait has a
+timeout.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ import httpx
 from relay.store.encryption.vault import new_key
 
 START_SECONDS = 90.0
-"""Far more than a start takes; the machine may be busy with other tests."""
+"""Far longer than a normal start, because other tests may load the machine."""
 
 STOP_SECONDS = 60.0
 GONE_SECONDS = 30.0
@@ -58,7 +58,7 @@ FAST = {
     "RELAY_HEARTBEAT_SECS": "1",
     "RELAY_LOG_FORMAT": "json",
 }
-"""Settings with which an installation of the tests differs from a person's: endpoints on loopback, quick retries."""
+"""Overrides of Relay's defaults that allow loopback endpoints and make retries fast."""
 
 BRIEF_LEASE = {
     "connect_timeout_secs": "1",
@@ -66,39 +66,39 @@ BRIEF_LEASE = {
     "total_timeout_secs": "1",
     "lease_secs": "6.1",
 }
-"""For a dispatcher: the shortest lease that its rules allow. What a dead process held comes back soon."""
+"""Dispatcher settings for the shortest valid lease, so that a dead process's deliveries are reclaimed quickly."""
 
 UNLIMITED = {"rate_per_second": 100_000, "burst": 100_000, "max_in_flight": 64}
-"""Fields of an endpoint that no rate holds back."""
+"""Endpoint fields that effectively disable rate limiting."""
 
 Answer = TypeVar("Answer")
 
 
 TRUSTING_NOBODY = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-"""For clients of plain HTTP, which need no authorities: reading those takes longer than most calls."""
+"""A TLS context for plain HTTP clients. Loading the CA bundle takes longer than most requests."""
 
 
 class NotInTime(AssertionError):
-    """Something did not come true within its deadline."""
+    """A condition did not become true before its timeout."""
 
 
 async def eventually(ask: Callable[[], Awaitable[Answer]], within: float, what: str) -> Answer:
-    """Ask again and again until the answer is true, and return it. Raises `NotInTime` with the last answer."""
+    """Poll until the result is truthy, and return it. Raises `WaitTimeout` with the last result."""
     ends = time.monotonic() + within
     while True:
         answer = await ask()
         if answer:
             return answer
         if time.monotonic() > ends:
-            raise NotInTime(f"not within {within:g} s: {what} (last: {answer!r})")
+            raise NotInTime(f"timed out after {within:g} s waiting until: {what} (last result: {answer!r})")
         await asyncio.sleep(LOOK_AGAIN_SECONDS)
 
 
 def free_port() -> int:
-    """A port of loopback that nobody listens on, and that is given to nobody else.
+    """Return a free loopback port that no other test worker will use.
 
-    That it is free now says nothing of those that were given before: who has one may not listen yet, or not any more
-    and soon again, or wants nobody to listen there. So none comes twice before all have come, which are thousands.
+    A port that was returned earlier may look free although its test still needs it. Ports are therefore reused only
+    after this worker's thousands of others.
     """
     while True:
         port = next(_own_ports())
@@ -110,9 +110,9 @@ def free_port() -> int:
 
 @functools.cache
 def _own_ports() -> Iterator[int]:
-    """This worker's share of the ports that the system gives to no connection by itself, round and round.
+    """Cycle through this worker's share of the ports outside the ephemeral range.
 
-    The order is by chance, so that two runs on one machine do not go in step.
+    The order is random, so that concurrent test runs rarely collide.
     """
     low, high = map(int, Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split())
     workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
@@ -123,10 +123,10 @@ def _own_ports() -> Iterator[int]:
 
 
 class Service:
-    """One command that runs until it is stopped, with its workers. What it prints is kept; its log is a file.
+    """A long-running Relay command and its workers. Its stdout is captured, and its stderr goes to a log file.
 
-    `through` is a command that becomes it. A start is not waited for, so several go on at once; asking where it
-    listens, or for a worker, waits.
+    `wrapper` is a command prefix that execs it. `start` does not block, so several services can start in parallel.
+    `started`, `url` and `worker` wait until the service is running.
     """
 
     def __init__(
@@ -151,28 +151,27 @@ class Service:
 
     @property
     def pid(self) -> int:
-        """The process of the command itself, the parent of the workers."""
+        """The id of the workers' parent process."""
         assert self._process is not None, "the service was never started"
         return self._process.pid
 
     @property
     def started(self) -> dict[str, Any]:
-        """What it printed when it ran; waits until it does. Raises `AssertionError`."""
-        return self.wait_for(lambda record: "running" in record, START_SECONDS, "says that it runs")
+        """The JSON record that the command prints on startup. Waits for it, and raises `AssertionError` on timeout."""
+        return self.wait_for(lambda record: "running" in record, START_SECONDS, "reports that it is running")
 
     @property
     def url(self) -> str:
-        """Where it listens."""
         started = self.started
         return str(started.get("url") or started["api"])
 
     def give(self, **settings: str) -> None:
-        """Settings for its next start, without their prefix, in lower case."""
+        """Set settings for the next start. Names are lowercase and omit the `RELAY_` prefix."""
         self._environment |= {f"RELAY_{name.upper()}": value for name, value in settings.items()}
 
     def start(self) -> None:
-        """Start the command, or start it once more after an end, without waiting for anything."""
-        assert self._process is None or self._process.poll() is not None, f"{self} runs already"
+        """Start or restart the command, without waiting for it."""
+        assert self._process is None or self._process.poll() is not None, f"{self} is already running"
         with self.log.open("ab") as log:
             process = subprocess.Popen(
                 self._command,
@@ -183,22 +182,24 @@ class Service:
                 cwd=self.log.parent,
                 start_new_session=True,
             )
-        with self._changed:  # whoever still reads what the last process printed has no say any more
+        with self._changed:  # The previous process's reader thread must not mark this one's stdout as closed.
             self._process, self._printed, self._silent = process, [], False
-        threading.Thread(target=self._read, args=(process,), name=f"reads {self}", daemon=True).start()
+        threading.Thread(target=self._read, args=(process,), name=f"stdout reader for {self}", daemon=True).start()
 
     def wait_for(self, is_it: Callable[[dict[str, Any]], bool], within: float, what: str) -> dict[str, Any]:
-        """Wait for a JSON line on its stdout. Raises `AssertionError`."""
+        """Wait for a matching JSON line on stdout. Raises `AssertionError`."""
         with self._changed:
             self._changed.wait_for(lambda: self._silent or any(map(is_it, self._printed)), within)
             found = next(filter(is_it, self._printed), None)
             printed = list(self._printed)
         if found is None:
-            raise NotInTime(f"not within {within:g} s: {self} {what}; it printed {printed}, then\n{self.log_tail()}")
+            raise NotInTime(
+                f"timed out after {within:g} s waiting until {self} {what}; stdout: {printed}\n{self.log_tail()}"
+            )
         return found
 
     def workers(self) -> dict[int, int]:
-        """The process number of each slot's worker, of those alive now."""
+        """Return the process ids of the live workers, by slot."""
         found = {}
         for pid in children(self.pid):
             words = _command_line(pid)
@@ -207,31 +208,31 @@ class Service:
         return found
 
     def worker(self, slot: int = 0) -> int:
-        """The process number of one worker, of a command that runs. Raises `KeyError` while it has none."""
+        """Wait for startup, and return a worker's process id. Raises `KeyError` if the slot is empty."""
         assert self.started
         return self.workers()[slot]
 
     def signal(self, number: signal.Signals) -> None:
-        """Send a signal to the command itself."""
+        """Send a signal to the parent process."""
         assert self._process is not None
         self._process.send_signal(number)
 
     def wait(self, within: float = STOP_SECONDS) -> int:
-        """Wait for its end; answers the exit status. Raises `AssertionError`."""
+        """Wait for the command to exit, and return its exit status. Raises `AssertionError`."""
         assert self._process is not None
         try:
             return self._process.wait(within)
         except subprocess.TimeoutExpired:
-            raise NotInTime(f"not within {within:g} s: {self} ends\n{self.log_tail()}") from None
+            raise NotInTime(f"timed out after {within:g} s waiting for {self} to exit\n{self.log_tail()}") from None
 
     def stop(self, within: float = STOP_SECONDS) -> int:
-        """Ask it to stop, once it runs, and wait until it has; answers the exit status. Raises `AssertionError`."""
+        """Wait for startup, send SIGTERM, and return the exit status. Raises `AssertionError`."""
         assert self.started
         self.signal(signal.SIGTERM)
         return self.wait(within)
 
     def kill(self) -> None:
-        """Kill the command and its workers, as if the machine had lost power."""
+        """Kill the command and its workers, as in a power loss."""
         workers = list(self.workers().values())
         self.signal(signal.SIGKILL)
         for pid in workers:
@@ -239,17 +240,16 @@ class Service:
         self.wait()
 
     def is_running(self) -> bool:
-        """Whether the command itself has not ended."""
+        """Return whether the parent process is alive."""
         return self._process is not None and self._process.poll() is None
 
     def log_tail(self) -> str:
-        """The end of its log."""
         with self.log.open("rb") as log:
             log.seek(max(0, log.seek(0, os.SEEK_END) - LOG_TAIL_BYTES))
-            return f"--- end of the log of {self} ---\n{log.read().decode(errors='replace')}"
+            return f"--- log tail of {self} ---\n{log.read().decode(errors='replace')}"
 
     def _read(self, process: subprocess.Popen[bytes]) -> None:
-        """Keep what is printed until nobody can print any more."""
+        """Collect JSON lines until stdout closes."""
         assert process.stdout is not None
         with process.stdout as out:
             for line in out:
@@ -263,7 +263,7 @@ class Service:
 
 
 class Installation:
-    """One Relay: its database, its keys, and what runs of it. Close it at the end, whatever happened."""
+    """A Relay installation: its database, encryption keys and running services. Always call `close` at the end."""
 
     def __init__(self, folder: Path, dsn: str | None, settings: Mapping[str, str] | None = None) -> None:
         self.folder = folder
@@ -281,22 +281,22 @@ class Installation:
         self.environment |= settings or {}
 
     def gateway(self, **settings: str) -> Service:
-        """Start a gateway on a port of its own. Settings are given without their prefix, in lower case."""
+        """Start a gateway on a free port. Setting names are lowercase and omit the `RELAY_` prefix."""
         settings = {"bind": f"{LOOPBACK}:{free_port()}", **settings}
         return self._start("gateway", ("gateway",), settings)
 
     def dispatcher(self, **settings: str) -> Service:
-        """Start a dispatcher, with its metrics on a port of its own."""
+        """Start a dispatcher that serves its metrics on a free port."""
         settings = {"metrics_bind": f"{LOOPBACK}:{free_port()}", **settings}
         return self._start("dispatcher", ("dispatcher",), settings)
 
     def up(self, *words: str, **settings: str) -> Service:
-        """Start everything on this machine by one command, on free ports."""
+        """Start `relay up` on free ports."""
         binds = {name: f"{LOOPBACK}:{free_port()}" for name in ("bind", "metrics_bind", "testkit_bind")}
         return self._start("up", ("up", *words), {**binds, **settings})
 
     def run(self, *words: str, within: float = START_SECONDS) -> subprocess.CompletedProcess[str]:
-        """Run a command to its end; its status is not judged."""
+        """Run a command to completion, without checking its exit status."""
         return subprocess.run(
             [str(RELAY), *words],
             env=self.environment,
@@ -308,12 +308,12 @@ class Installation:
         )
 
     def processes(self) -> list[int]:
-        """Every process of this installation that is alive, workers and orphans and all."""
+        """Return the ids of all of this installation's live processes, including workers and orphans."""
         mark = f"HOME={self.folder}".encode()
         return [pid for pid in _everyone() if mark in _environment(pid)]
 
     async def no_strays(self) -> None:
-        """Return when no process is alive but the running services and their workers. Raises `NotInTime`."""
+        """Wait until only the running services and their workers are alive. Raises `WaitTimeout`."""
 
         async def none() -> bool:
             running = [service for service in self.services if service.is_running()]
@@ -324,7 +324,6 @@ class Installation:
         await eventually(none, GONE_SECONDS, "no process has outlived its service")
 
     async def fetch(self, sql: str, *arguments: object) -> list[asyncpg.Record]:
-        """Ask the database."""
         assert self.dsn is not None
         connection = await asyncpg.connect(self.dsn, timeout=START_SECONDS)
         try:
@@ -333,15 +332,15 @@ class Installation:
             await connection.close()
 
     async def all_answering(self) -> None:
-        """Have the dispatchers take every endpoint for one that answers, which gets several requests at once."""
+        """Mark every endpoint as having responded, so that dispatchers send it concurrent requests."""
         await self.fetch("update endpoint_state set answered_at = now()")
 
     async def value(self, sql: str, *arguments: object) -> Any:
-        """The first column of the first row."""
+        """Return the first column of the first row."""
         return (await self.fetch(sql, *arguments))[0][0]
 
     async def all_closed(self, receipts: int, within: float) -> None:
-        """Return when there are so many receipts and each has closed as delivered. Raises `NotInTime`."""
+        """Wait until there are exactly this many receipts, all closed as delivered. Raises `WaitTimeout`."""
 
         counts = "select count(*), count(*) filter (where outcome = 'delivered') from receipts where void_at is null"
 
@@ -358,11 +357,10 @@ class Installation:
             raise NotInTime(f"{late}\nreceipts: {outcomes}\ndeliveries: {states}") from None
 
     def log_tails(self) -> str:
-        """The ends of all logs."""
         return "\n".join(service.log_tail() for service in self.services)
 
     def close(self) -> None:
-        """End every process, the gentle way first. Raises `AssertionError` if one has to be killed."""
+        """Stop every process gracefully. Raises `AssertionError` if any has to be killed."""
         for service in self.services:
             if service.is_running():
                 for pid in service.workers().values():
@@ -392,13 +390,13 @@ class Installation:
 
 @contextmanager
 def api(service: Service) -> Iterator[httpx.Client]:
-    """A client of a gateway."""
+    """Yield an HTTP client for the service."""
     with httpx.Client(base_url=service.url, timeout=30.0, trust_env=False, verify=TRUSTING_NOBODY) as client:
         yield client
 
 
 def add_endpoint(service: Service, url: str, **fields: object) -> dict[str, Any]:
-    """Create an endpoint that no rate holds back; answers it, its secret included."""
+    """Create an endpoint without an effective rate limit, and return it with its secret."""
     with api(service) as client:
         answer = client.post("/v1/endpoints", json={"url": url, **UNLIMITED, **fields})
     assert answer.status_code == 201, answer.text
@@ -406,14 +404,14 @@ def add_endpoint(service: Service, url: str, **fields: object) -> dict[str, Any]
 
 
 def post(service: Service, body: bytes, **headers: str) -> httpx.Response:
-    """Post one event; underscores in header names stand for dashes."""
+    """Post one event. Underscores in header names become dashes."""
     sent = {"content-type": "application/json"} | {name.replace("_", "-"): value for name, value in headers.items()}
     with api(service) as client:
         return client.post("/v1/events", content=body, headers=sent)
 
 
 def metrics(service: Service) -> dict[str, float]:
-    """What a service's `/metrics` says, by name and labels as they stand there."""
+    """Return the samples from `/metrics`, keyed by name and labels as written there."""
     with api(service) as client:
         answer = client.get("/metrics")
     assert answer.status_code == 200, answer.text
@@ -422,13 +420,13 @@ def metrics(service: Service) -> dict[str, float]:
 
 
 def kill(pid: int, number: signal.Signals) -> None:
-    """Send a signal to a process of ours that may have ended."""
+    """Send a signal to a process, unless it has already exited."""
     with contextlib.suppress(ProcessLookupError):
         os.kill(pid, number)
 
 
 async def replaced(service: Service, killed: int) -> int:
-    """Wait for the successor of a killed worker; answers its process number."""
+    """Wait until a killed worker is replaced, and return the new process id."""
 
     async def successor() -> int | None:
         found = service.workers().get(0)
@@ -440,7 +438,7 @@ async def replaced(service: Service, killed: int) -> int:
 
 
 def cpu_seconds(pid: int) -> float:
-    """The processor time that a process has used so far."""
+    """Return the CPU time that a process has used."""
     fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
@@ -450,7 +448,7 @@ def _everyone() -> list[int]:
 
 
 def _environment(pid: int) -> list[bytes]:
-    """The environment of a live process; empty for one that is gone, a zombie or not ours to look at."""
+    """Return a process's environment. It is empty if the process has exited or belongs to another user."""
     try:
         return Path(f"/proc/{pid}/environ").read_bytes().split(b"\0")
     except OSError:

@@ -1,8 +1,7 @@
-"""A way to PostgreSQL that a test can break at one exact place, such as between a commit and its answer.
+"""A PostgreSQL proxy that injects network faults at exact points, such as between a commit and its response.
 
-It runs on the test's own event loop and passes bytes on in both directions. It understands a little of the protocol:
-a statement gets its name and its text by a Parse message, is run by a Bind message with that name or, for `commit`, by
-a simple query, and its answer ends with ReadyForQuery, which the server sends after the commit.
+It runs on the test's event loop and knows a little of the wire protocol. Parse names a statement. Bind runs it, except
+that `commit` is a simple query. The response ends with ReadyForQuery, which the server sends after the commit.
 """
 
 from __future__ import annotations
@@ -25,7 +24,7 @@ READY_OUTSIDE_OF_A_TRANSACTION = b"Z\x00\x00\x00\x05I"
 
 
 class _Way:
-    """One connection. Once it is `stranded`, each end may say what it likes and the other will never hear it."""
+    """One proxied connection. Once it is `blackholed`, data is dropped in both directions."""
 
     def __init__(self, near: asyncio.StreamWriter) -> None:
         self.near = near
@@ -34,7 +33,7 @@ class _Way:
         self._statements: dict[bytes, bytes] = {}
 
     def runs(self, data: bytes) -> bytes | None:
-        """The text of the statement that is run by this, None if none is; it must have been named before."""
+        """Return the text of the statement that this data executes, or None. Its Parse must have been seen before."""
         if data.startswith(NAMES_A_STATEMENT):
             name, _, rest = data[HEADER:].partition(b"\0")
             self._statements[name] = rest.partition(b"\0")[0]
@@ -44,10 +43,10 @@ class _Way:
 
 
 class Link:
-    """The way to the server of an address; use it as an async context manager.
+    """A proxy for the server in a DSN. Use it as an async context manager.
 
-    `losses` counts the answers that were lost so far, `strandings` the statements whose connection died without a word
-    while they were run, `statements` everything that was asked.
+    `statements` counts all statements, `blackholed_statements` those that `blackhole_next` hit, and `dropped_responses`
+    those that `drop_next_response` hit.
     """
 
     def __init__(self, dsn: str) -> None:
@@ -67,57 +66,57 @@ class Link:
         self.statements = 0
 
     def freeze(self) -> None:
-        """From now on let nothing through and cut nothing, as a server that was stopped in its tracks: it takes new
-        connections and says nothing."""
+        """Hold all traffic, like a suspended server. Connections stay open, and new ones are accepted."""
         self._flowing.clear()
 
     def thaw(self) -> None:
-        """Let everything through that was held back."""
+        """Forward the held traffic and resume."""
         self._flowing.set()
 
     def strand(self, *, new_ones_too: bool = False) -> None:
-        """Have every connection that there is die without a word, as behind a router that has forgotten it: both ends
-        believe in it, what they say is accepted, and nothing ever arrives. Also those to come, with `new_ones_too`,
-        until `come_up`."""
+        """Silently drop all traffic on existing connections, like a router that has lost its state.
+
+        Neither end sees the connection close. With `include_new`, this also applies to new connections until `come_up`.
+        """
         self._is_a_swamp = new_ones_too
         for way in self._ways:
             way.stranded = True
 
     def strand_next(self, about: bytes) -> None:
-        """Let the next statement whose text has this reach the server, and its connection die without a word then."""
+        """Forward the next statement that contains this text, and then blackhole its connection."""
         self._stranding = about
 
     def go_down(self) -> None:
-        """From now on cut every connection, and each new one as it comes."""
+        """Reset all connections, including new ones."""
         self._is_down = True
         self.cut(reset=True)
 
     def come_up(self) -> None:
-        """Take connections again. Those that were stranded stay so."""
+        """Accept connections again. Blackholed connections stay blackholed."""
         self._is_down = self._is_a_swamp = False
 
     @property
     def dsn(self) -> str:
-        """The same database, by this way."""
+        """The DSN that reaches the same database through the proxy."""
         assert self._server is not None
         user, at, _ = self._parts.netloc.rpartition("@")
         host, port = self._server.sockets[0].getsockname()
         return urlunsplit(self._parts._replace(netloc=f"{user}{at}{host}:{port}", query=""))
 
     def lose_next_answer(self, about: bytes = b"") -> None:
-        """Let the next statement that commits be committed, and cut its connection before the answer is through.
+        """Let the next statement commit, and close its connection before the client gets the response.
 
-        `about` is what its message has to contain.
+        Only a statement whose message includes `containing` is affected.
         """
         self._armed, self._about = True, about
 
     def interject(self, data: bytes) -> None:
-        """Say something to every client, as if it came from the server."""
+        """Send data to every client, as if it came from the server."""
         for way in self._ways:
             way.near.write(data)
 
     def cut(self, *, reset: bool = False) -> None:
-        """Close every connection, in order or by a reset."""
+        """Close every connection, with a TCP reset if `reset` is true."""
         for near in [way.near for way in self._ways]:
             if reset:
                 near.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -182,7 +181,7 @@ class Link:
                 if self._stranding is not None and statement is not None and self._stranding in statement:
                     self._stranding, way.stranded = None, True
                     self.strandings += 1
-        if not way.stranded:  # else the server does not hear of this end
+        if not way.stranded:  # The server must not notice that a blackholed client closed.
             far.close()
 
     async def _answer(self, far: asyncio.StreamReader, way: _Way) -> None:
@@ -201,7 +200,7 @@ class Link:
                     self.losses += 1
                     break
                 if held.endswith((b"Z\x00\x00\x00\x05T", b"Z\x00\x00\x00\x05E")):
-                    # a statement inside of a transaction: its commit is what is waited for
+                    # The statement is inside a transaction, so wait for the commit.
                     way.near.write(held)
                     held = b""
                     way.losing.clear()
@@ -216,7 +215,7 @@ async def _swallow(reader: asyncio.StreamReader) -> None:
 
 
 async def dial(dsn: str) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    """Connect to the server of an address that names one. Raises `OSError`."""
+    """Open a raw connection to the server in a single-host DSN. Raises `OSError`."""
     parts = urlsplit(dsn)
     query = parse_qs(parts.query)
     port = int(query["port"][0]) if "port" in query else parts.port or 5432

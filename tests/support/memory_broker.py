@@ -1,7 +1,7 @@
-"""A broker in memory, for tests of whoever uses one: it passes the suite that Redis passes (`tests/broker`).
+"""An in-memory broker that passes the same tests as Redis (`tests/broker`).
 
-`MemoryStream` is the server, with switches for its faults; `MemoryBroker` is one consumer's view of it, as
-`RedisStreams` is. Both belong to the loop they are made in.
+`MemoryStream` is the server and can simulate failures. `MemoryBroker` is one consumer's client, like `RedisStreams`.
+Use both only on the event loop that created them.
 """
 
 from __future__ import annotations
@@ -23,20 +23,16 @@ class _Held:
 
 
 class MemoryStream:
-    """What a server holds. Switches: from `go_away` to `come_back` (or with `is_away`) every call raises; from `freeze`
-    to `thaw` calls hang for their bound and raise; from `demote` to `promote` every call raises that writes, which is
-    all but `standing`; `flush` loses everything; `put_back` is for its clock; `insert_alien` adds an entry that is not
-    Relay's. `calls` counts what was asked."""
+    """The server's state, with methods that simulate failures. `calls` counts the client calls by name."""
 
     def __init__(self, *, bound_seconds: float = 0.2) -> None:
         self.is_away = False
         self.is_replica = False
         self.bound_seconds = bound_seconds
-        """For how long a call hangs while the stream is frozen."""
+        """How long a call hangs while the stream is frozen."""
         self.calls: dict[str, int] = {}
         self.consumers: set[str] = set()
         self.lives = 0
-        """How often it came up empty."""
         self._numbers = 0
         self._waiters: set[str] = set()
         self._waiter_came = asyncio.Event()
@@ -48,33 +44,32 @@ class MemoryStream:
         self._flowing.set()
 
     def go_away(self) -> None:
-        """From now on refuse everything, and end the reads that wait."""
+        """Fail every call, including blocked reads."""
         self.is_away = True
         self._wake()
 
     def come_back(self) -> None:
-        """Answer again, with what there was."""
+        """Accept calls again. No data is lost."""
         self.is_away = False
 
     def demote(self) -> None:
-        """From now on refuse what writes, and end the reads that wait."""
+        """Become a read-only replica, which fails every call but `standing`, including blocked reads."""
         self.is_replica = True
         self._wake()
 
     def promote(self) -> None:
-        """Take writes again."""
+        """Accept writes again."""
         self.is_replica = False
 
     def freeze(self) -> None:
-        """From now on answer nothing."""
+        """Make every call hang until it times out."""
         self._flowing.clear()
 
     def thaw(self) -> None:
-        """Answer again."""
         self._flowing.set()
 
     def flush(self) -> None:
-        """Lose everything."""
+        """Delete all entries and consumers."""
         self._unread.clear()
         self._pending.clear()
         self.consumers.clear()
@@ -82,7 +77,7 @@ class MemoryStream:
         self._wake()
 
     def put_back(self, seconds: float) -> None:
-        """Put its clock back: what it holds was added in the time to come."""
+        """Set the server's clock back, so that existing entries have future timestamps."""
         self._added = {name: added + seconds for name, added in self._added.items()}
 
     def insert_alien(self) -> None:
@@ -90,10 +85,11 @@ class MemoryStream:
         self._add(None)
 
     async def until_consumed(self, dispatchers: int = 1, within: float = 30.0) -> None:
-        """Return once so many have waited for a message. Raises `TimeoutError`.
+        """Wait until this many dispatchers have blocked on a read. Raises `TimeoutError`.
 
-        A dispatcher polls at first, and tells that the broker serves while its last claim may still be under way: what
-        is appended then may never be announced. It waits for a message only when that is over.
+        A dispatcher starts in polling mode, and may report that the broker is available while its last claim is still
+        running. That claim can take a new event before it is announced. The dispatcher blocks on a read only after that
+        claim.
         """
         async with asyncio.timeout(within):
             while len(self._waiters) < dispatchers:
@@ -102,7 +98,7 @@ class MemoryStream:
 
     @property
     def announced(self) -> list[tuple[UUID, ...]]:
-        """What is unread, in order."""
+        """The delivery ids of each unread message, in order."""
         return [message.deliveries for _, message in self._unread if message is not None]
 
     def _add(self, deliveries: tuple[UUID, ...] | None) -> None:
@@ -130,7 +126,7 @@ class MemoryStream:
     def _take_over(
         self, consumer: str, idle: float, count: int, now: float, after: str
     ) -> tuple[list[tuple[str, Message | None]], str]:
-        """What was taken over behind an entry, and behind which to go on: "" from the first on."""
+        """Reclaim idle entries after the cursor. Return them and the next cursor, which is empty to start over."""
         names = [name for name in sorted(self._pending, key=_number) if _number(name) > _number(after)]
         stale = [name for name in names if now - self._pending[name].since >= idle][:count]
         for name in stale:
@@ -149,12 +145,12 @@ class MemoryStream:
 
 
 def _number(name: str) -> int:
-    """The number in an entry's id; 0 for none."""
+    """Return the sequence number in an entry id, or 0 for an empty id."""
     return int(name.partition("-")[0] or 0)
 
 
 class MemoryBroker:
-    """The stream as one consumer sees it; implements `Broker`."""
+    """One consumer's client for a `MemoryStream`. Implements `Broker`."""
 
     def __init__(self, stream: MemoryStream, *, consumer: str, emit: Listener) -> None:
         self._stream, self._consumer, self._emit = stream, consumer, emit
@@ -162,7 +158,6 @@ class MemoryBroker:
         self._claims_after = ""
 
     async def announce(self, batches: Sequence[Sequence[UUID]]) -> None:
-        """See `Broker`."""
         for batch in batches:
             if not 0 < len(batch) <= MESSAGE_DELIVERIES:
                 raise ValueError(f"a message carries 1 to {MESSAGE_DELIVERIES} ids, not {len(batch)}")
@@ -172,7 +167,6 @@ class MemoryBroker:
                 self._stream._add(tuple(batch))
 
     async def receive(self, *, count: int, wait_seconds: float) -> Sequence[Message]:
-        """See `Broker`."""
         if count < 1:
             return ()
         loop = asyncio.get_running_loop()
@@ -194,7 +188,6 @@ class MemoryBroker:
                 return ()
 
     async def reclaim(self, *, idle_seconds: float, count: int) -> Sequence[Message]:
-        """See `Broker`."""
         if count < 1:
             return ()
         await self._reach("reclaim")
@@ -206,20 +199,17 @@ class MemoryBroker:
         return self._ours(taken)
 
     async def acknowledge(self, messages: Sequence[str]) -> None:
-        """See `Broker`."""
         if messages:
             await self._reach("acknowledge")
             self._stream._finish(messages)
 
     async def standing(self) -> Standing:
-        """See `Broker`."""
         await self._reach("standing")
         stream, now = self._stream, asyncio.get_running_loop().time()
         age = now - stream._added[stream._unread[0][0]] if stream._unread else 0.0
         return Standing(len(stream._unread), len(stream._pending), age)
 
     async def close(self) -> None:
-        """See `Broker`."""
         if not self._stream.is_away:
             self._stream._forget(self._consumer)
 
@@ -232,11 +222,11 @@ class MemoryBroker:
                 async with asyncio.timeout(stream.bound_seconds):
                     await stream._flowing.wait()
             except TimeoutError:
-                raise BrokerUnavailable("the broker in memory did not answer", reason="timeout") from None
+                raise BrokerUnavailable("the in-memory broker timed out", reason="timeout") from None
         if stream.is_away:
-            raise BrokerUnavailable("the broker in memory is away", reason="unreachable")
+            raise BrokerUnavailable("the in-memory broker is down", reason="unreachable")
         if stream.is_replica and call != "standing":
-            raise BrokerUnavailable("the broker in memory takes no writes", reason="READONLY")
+            raise BrokerUnavailable("the in-memory broker is read-only", reason="READONLY")
 
     def _notice(self) -> None:
         if self._life not in (None, self._stream.lives):

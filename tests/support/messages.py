@@ -1,4 +1,4 @@
-"""Read the data in a message for people, so that a test does not depend on the message's wording."""
+"""Extract data from human-readable messages, so that tests do not depend on their wording."""
 
 import re
 

@@ -1,7 +1,7 @@
-"""Moving a tenant between two databases, by the commands that `docs/scaling.md` shows.
+"""Move a tenant between two databases with the commands from `docs/scaling.md`.
 
-Owns running them. What they leave is for the tests to look at. They run as they stand there, in a shell without
-`pipefail`, so what comes of them is known by what they say.
+The commands run as documented, in a shell without `pipefail`. Their exit status is therefore unreliable, and these
+functions return their output instead.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from tests.docs.tree import ROOT
 from tests.support.pages import block
 
 TENANT = "acct_acme"
-"""Who is moved in the documentation."""
+"""The tenant that the documentation moves."""
 COPIED = f"{TENANT} was copied\n"
 LIMIT_SECONDS = 60.0
 
@@ -23,22 +23,22 @@ _COPY, _LEAVE = 'psql "$FROM" --no-psqlrc -qAt', 'psql "$FROM" --no-psqlrc -q1'
 
 
 def copy_tenant(source: str, to: str) -> str:
-    """Copy the tenant from one database to the other; answers what was said."""
+    """Copy the tenant to another database, and return the output."""
     return _said(block(_PAGE, _COPY).text, FROM=source, TO=to)
 
 
 def leave_tenant(source: str) -> str:
-    """End the tenant in the database that it leaves; answers what was said, nothing if it was ended."""
+    """Retire the tenant in its old database, and return the output, which is empty on success."""
     return _said(block(_PAGE, _LEAVE).text, FROM=source)
 
 
 def script_that_copies(source: str) -> str:
-    """What the second half of the copy is given to read."""
+    """Run the first half of the copy pipeline, and return the script that it generates."""
     return _said(_halves()[0], FROM=source)
 
 
 def run_script(to: str, script: str, *words: str) -> str:
-    """The second half of the copy, with more words, given that; answers what was said."""
+    """Run the second half of the copy pipeline with this script and extra arguments, and return the output."""
     return _said(" ".join((_halves()[1], *words)), script, TO=to)
 
 

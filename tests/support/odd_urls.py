@@ -1,7 +1,6 @@
-"""Urls of every odd kind, with what must become of each: the reason of its refusal, or its one normal form.
+"""Unusual URLs, each with its expected rejection reason or normal form.
 
-Many are of the kinds that the WHATWG's own tests of urls have, where browsers, libraries and standards took different
-hosts from one text.
+Many follow the WHATWG URL test suite, and are cases in which browsers, libraries and standards disagree about the host.
 """
 
 from relay.domain.egress.rejection import RefusalReason
@@ -11,7 +10,7 @@ MALFORMED, TOO_LONG, SCHEME = RefusalReason.MALFORMED, RefusalReason.TOO_LONG, R
 USERINFO, FRAGMENT, HOST, PORT = RefusalReason.USERINFO, RefusalReason.FRAGMENT, RefusalReason.HOST, RefusalReason.PORT
 
 REFUSED = {
-    # not a whole url
+    # Incomplete URLs
     "": MALFORMED,
     "example.com/hook": MALFORMED,
     "//example.com/hook": MALFORMED,
@@ -22,14 +21,14 @@ REFUSED = {
     "https://?a=b": MALFORMED,
     "://example.com": MALFORMED,
     "1https://example.com": MALFORMED,
-    # other protocols
+    # Other schemes
     "ftp://example.com/": SCHEME,
     "file:///etc/passwd": MALFORMED,
     "file://localhost/etc/passwd": SCHEME,
     "gopher://127.0.0.1:6379/_x": SCHEME,
     "telegram://-1001234567890": SCHEME,
     "http\u017f://example.com/": MALFORMED,
-    # white space, control and format characters, backslashes
+    # Whitespace, control and format characters, and backslashes
     " https://example.com/": MALFORMED,
     "https://example.com/ ": MALFORMED,
     "https://example.com/\n": MALFORMED,
@@ -43,18 +42,18 @@ REFUSED = {
     "https://example.com/\u202egpj": MALFORMED,
     "https://example\u3000.com/": MALFORMED,
     "https://\ud800.com/": MALFORMED,
-    # userinfo
+    # User info
     "https://user@example.com/": USERINFO,
     "https://user:p%40ss@h.example.test/": USERINFO,
     "https://:tok@h.example.test/": USERINFO,
     "https://@example.com/": USERINFO,
     "https://good.example.test:x@evil.example.test/": USERINFO,
     "https://good.example@[::1]/": USERINFO,
-    # fragments
+    # Fragments
     "https://example.com/#top": FRAGMENT,
     "https://example.com#@evil.example/": FRAGMENT,
     "https://example.com/?a#": FRAGMENT,
-    # ports
+    # Ports
     "https://example.com:/": PORT,
     "https://example.com:0/": PORT,
     "https://example.com:65536/": PORT,
@@ -64,7 +63,7 @@ REFUSED = {
     "https://example.com:4\uff143/": PORT,
     "https://example.com:443:80/": HOST,
     "https://example.com:99999999999999999999/": PORT,
-    # spellings of IPv4 that inet_aton takes
+    # IPv4 notations that inet_aton accepts
     "https://127.1/": HOST,
     "https://127.0.1/": HOST,
     "https://0/": HOST,
@@ -96,7 +95,7 @@ REFUSED = {
     "https://[fe80::1%eth0]/": HOST,
     "https://[::ffff:127.0.0.01]/": HOST,
     "https://[v1.x]/": HOST,
-    # names
+    # Hostnames
     "https://example.com./": HOST,
     "https://./": HOST,
     "https://.example.com/": HOST,
@@ -116,7 +115,7 @@ REFUSED = {
     "https://example.com\uff1a80/": HOST,
     "https://é..example/": HOST,
     "https://é./": HOST,
-    # paths
+    # Paths
     "https://example.com/a/../b": MALFORMED,
     "https://example.com/..": MALFORMED,
     "https://example.com/./a": MALFORMED,
@@ -128,7 +127,7 @@ REFUSED = {
     "https://example.com/{id}": MALFORMED,
     'https://example.com/?q="x"': MALFORMED,
     "https://example.com/<script>": MALFORMED,
-    # what the WHATWG reads as a host, and others otherwise or not at all
+    # Hosts on which WHATWG and other parsers disagree
     "http:\\\\x:1/": MALFORMED,
     "http:a:b@c:29/d": MALFORMED,
     "http::@c:29": MALFORMED,
@@ -178,7 +177,7 @@ REFUSED = {
     "http://example.com////../..": MALFORMED,
     "http://example.com/\u2025/foo": MALFORMED,
     "http://example.com/foo\ufeffbar": MALFORMED,
-    # length
+    # Length
     "https://example.com/" + "a" * MAX_URL_CHARACTERS: TOO_LONG,
     "https://" + "ü" * 30 + ".example/" + "a" * (MAX_URL_CHARACTERS - 48): TOO_LONG,
 }

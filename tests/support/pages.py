@@ -1,8 +1,8 @@
-"""The code blocks of README and docs, with what is said about who runs each.
+"""Parse the code blocks in the README and the docs.
 
-A comment may stand in front of a block: ``<!-- run: tests/… -->`` names the test that takes the block from the page and
-runs it, ``<!-- not run: … -->`` says why nothing can. Shell commands and queries without a comment are run by
-``tests/system/test_pages.py``, page by page. Parts that are made from tables in the code bear no comments.
+A comment before a block says how it is tested. ``<!-- run: tests/… -->`` names the test that runs it, and ``<!-- not
+run: … -->`` explains why none can. ``tests/system/test_pages.py`` runs the shell commands and queries that have no
+comment. Generated sections have no comments.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _PART_ENDS = re.compile(r"<!-- (?:\w+: )?end -->")
 
 @dataclass(frozen=True, slots=True)
 class Block:
-    """One block. `mark` and `said` are what the comment says, `part` is the name of the made part that it is in."""
+    """A code block. `mark` and `note` come from its comment, and `section` names the generated section around it."""
 
     page: str
     line: int
@@ -42,12 +42,12 @@ class Block:
 
 
 def pages() -> list[Path]:
-    """Every page that tells people what to do; decisions tell why."""
+    """Return the README and the top-level pages of the docs, which excludes decision records."""
     return [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
 
 
 def blocks(page: Path) -> Iterator[Block]:
-    """The blocks of one page, in order."""
+    """Yield a page's code blocks in order."""
     before, part, language = "", "", ""
     inside: list[str] | None = None
     for number, line in enumerate(page.read_text(encoding="utf-8").splitlines(), start=1):
@@ -68,11 +68,10 @@ def blocks(page: Path) -> Iterator[Block]:
 
 
 def all_blocks() -> list[Block]:
-    """The blocks of all pages."""
     return [block for page in pages() for block in blocks(page)]
 
 
 def block(page: str, beginning: str) -> Block:
-    """The one block of a page in which a line begins so. Raises `ValueError` unless there is exactly one."""
+    """Return the block that has a line with this prefix. Raises `ValueError` unless exactly one block matches."""
     (found,) = (each for each in blocks(ROOT / page) if re.search(rf"^{re.escape(beginning)}", each.text, re.MULTILINE))
     return found

@@ -1,8 +1,4 @@
-"""Days that are over, by the hundred thousand rows: what was sent in them, and all that is kept of it.
-
-Owns the shapes of those rows. They are what a Relay would have left that had been at work then, made inside the
-database.
-"""
+"""Fill past days with hundreds of thousands of realistic rows, generated inside the database."""
 
 from __future__ import annotations
 
@@ -50,14 +46,14 @@ join (select id, row_number() over (order by id) - 1 as place, count(*) over () 
 
 
 async def attempts(database: Database, day: date, number: int) -> None:
-    """So many attempts in that day."""
+    """Insert `count` attempts on that day."""
     await make_day(database, "delivery_attempts", day)
     async with database.transaction() as connection:
         await connection.execute(_ATTEMPTS, day, number, timeout=LIMIT_SECONDS)
 
 
 async def events(database: Database, day: date, number: int, *, payload: bytes = b"x" * 500) -> None:
-    """So many events of that day, each delivered to one of the endpoints in turn."""
+    """Insert `count` delivered events on that day, spread evenly over the endpoints."""
     await make_day(database, "journal", day)
     async with database.transaction() as connection:
         await connection.execute(_EVENTS, day, number, timeout=LIMIT_SECONDS)
@@ -68,6 +64,6 @@ async def events(database: Database, day: date, number: int, *, payload: bytes =
 
 
 async def analyze(connection: Connection) -> None:
-    """Let the planner know what was added, and vacuum know that all of it is seen by everybody."""
+    """Update the planner's statistics and the visibility map."""
     for table in ("delivery_attempts", "journal", "receipts", "deliveries"):
         await connection.execute(f"vacuum (analyze) {table}", timeout=LIMIT_SECONDS)

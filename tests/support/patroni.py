@@ -1,10 +1,8 @@
-"""Three PostgreSQL servers under Patroni, with etcd, as `ops/patroni` sets them up: real processes on this machine.
+"""Run three PostgreSQL servers under Patroni and etcd, configured as in `ops/patroni`.
 
-Owns what a test does to nodes: killing and freezing them, starting them again, asking who leads. Who becomes the
-leader, and how a lost one comes back, is Patroni's alone. Each node has the two files of `ops/patroni` in a folder; of
-the second one, which is a node's own, addresses and folders are those of this machine.
-
-Invariant: no process and no folder of it is left behind.
+Tests can kill, freeze and restart nodes. Patroni alone elects the leader and recovers lost nodes. Each node uses the
+two files from `ops/patroni`, with local addresses and directories in the node-specific one. No process or directory is
+left behind.
 """
 
 from __future__ import annotations
@@ -40,7 +38,7 @@ ROOT = Path(__file__).parents[2]
 OPS = ROOT / "ops" / "patroni"
 NAMES = ("node1", "node2", "node3")
 DEADLINE = 120.0
-"""Far more than anything here takes; the machine may be busy."""
+"""Far longer than any operation takes, because the machine may be busy."""
 
 STOP_SECONDS = 60.0
 ROLE, PASSWORD = "relay", "not-a-secret"
@@ -51,7 +49,7 @@ Answer = TypeVar("Answer")
 
 @dataclass(frozen=True, slots=True)
 class Tools:
-    """The programs, and what runs them under an account that is not root's."""
+    """The executables, and the runner that starts them as a non-root user."""
 
     patroni: Path
     etcd: Path
@@ -59,9 +57,10 @@ class Tools:
 
 
 def find_tools() -> Tools:
-    """Patroni from `make test-ha`'s environment or the machine's, etcd from the machine or Debian's package.
+    """Find Patroni and etcd, or skip the test.
 
-    Skips the test where one cannot be had.
+    Patroni comes from the environment of `make test-ha` or from `PATH`. etcd comes from `PATH` or from Debian's
+    package.
     """
     made = ROOT / ".venv-ha" / "bin" / "patroni"
     found = str(made) if made.exists() else shutil.which("patroni")
@@ -71,14 +70,14 @@ def find_tools() -> Tools:
 
 
 def find_runner() -> Runner:
-    """What runs the programs. Root's own folders, where Python may lie, are shut to the account that they run under."""
+    """Return the runner. Under root, the service account must be able to read root's Python installation."""
     if os.geteuid() == 0:
         return Runner(service_account(), find_programs(), Way.READING_ANYWHERE)
     return Runner(current_account(), find_programs(), Way.AS_WE_ARE)
 
 
 class Patroni(Servers):
-    """The three nodes and their etcd, in a folder. Made by `patroni_nodes`."""
+    """Three Patroni nodes and their etcd, in one directory. Create it with `patroni_nodes`."""
 
     def __init__(self, folder: Path, tools: Tools) -> None:
         self._folder = folder
@@ -90,37 +89,36 @@ class Patroni(Servers):
         self._etcd = (free_port(), free_port())
         self._numbers = count(1)
 
-    # ---- addresses ----
+    # ---- Addresses ----
 
     def dsn(self, database: str) -> str:
-        """The address for Relay's role, which names all three and leads to the one that takes writes."""
+        """Return the DSN for Relay's role. It lists all three nodes and selects the writable one."""
         hosts = ",".join(f"{LOOPBACK}:{self._postgres[name]}" for name in NAMES)
         return f"postgresql://{ROLE}:{quote(PASSWORD)}@{hosts}/{database}?target_session_attrs=read-write"
 
     def superuser_dsn(self, name: str, database: str = DATABASE) -> str:
-        """The address of one node for its superuser."""
+        """Return the superuser DSN of one node."""
         return f"postgresql://{SUPERUSER}:{quote(PASSWORD)}@{LOOPBACK}:{self._postgres[name]}/{database}"
 
     def port(self, name: str) -> int:
-        """The port of one node's server."""
+        """Return a node's PostgreSQL port."""
         return self._postgres[name]
 
-    # ---- questions ----
+    # ---- Patroni's REST API ----
 
     async def ask(self, name: str, path: str) -> httpx.Response | None:
-        """What a node's Patroni answers, None if nothing."""
+        """Send a GET request to a node's Patroni. Return None if it does not respond."""
         async with httpx.AsyncClient(trust_env=False, timeout=3.0) as client:
             with contextlib.suppress(httpx.HTTPError):
                 return await client.get(f"http://{LOOPBACK}:{self._rest[name]}{path}")
         return None
 
     async def leads(self, name: str) -> bool:
-        """Whether a node says that it is the leader."""
         answer = await self.ask(name, "/primary")
         return answer is not None and answer.status_code == 200
 
     async def leader(self, *, but: str | None = None) -> str:
-        """The leader, once there is one, that is not `but`. Raises `NotInTime`."""
+        """Wait for a leader other than `excluding`, and return its name. Raises `NotInTime`."""
 
         async def found() -> str | None:
             for name in NAMES:
@@ -128,14 +126,14 @@ class Patroni(Servers):
                     return name
             return None
 
-        answer = await self._eventually(found, f"there is a leader that is not {but}")
+        answer = await self._eventually(found, f"a node other than {but} is the leader")
         assert answer is not None
         return answer
 
     async def whole(self) -> str:
-        """Return when two standbys stream from the leader and either may be promoted; answers the leader.
+        """Wait until both standbys stream and are eligible for promotion. Return the leader's name.
 
-        The server waits for a standby a moment before Patroni has written down that it may be promoted.
+        PostgreSQL starts to wait for a standby shortly before Patroni records it as eligible.
         """
 
         async def both() -> str | None:
@@ -149,18 +147,17 @@ class Patroni(Servers):
         return answer
 
     async def names_waited_for(self, name: str) -> str:
-        """The server's list of standbys."""
         return str(await self.value(name, "show synchronous_standby_names"))
 
     async def configure(self, **changes: object) -> None:
-        """Change what is in force for the whole cluster, as `patronictl edit-config` does."""
+        """Change the cluster-wide configuration, like `patronictl edit-config`."""
         async with httpx.AsyncClient(trust_env=False, timeout=10.0) as client:
             at = f"http://{LOOPBACK}:{self._rest[await self.leader()]}/config"
             answer = await client.patch(at, json=changes)
         assert answer.status_code == 200, answer.text
 
     async def switch_over(self) -> str:
-        """Have another node lead, as an operator does before work on a machine; answers which."""
+        """Perform a planned switchover, and return the new leader's name."""
         before = await self.leader()
         async with httpx.AsyncClient(trust_env=False, timeout=DEADLINE) as client:
             at = f"http://{LOOPBACK}:{self._rest[before]}/switchover"
@@ -168,7 +165,7 @@ class Patroni(Servers):
         assert answer.status_code == 200, answer.text
         return await self.leader(but=before)
 
-    # ---- nodes that are lost, stand still, and come back ----
+    # ---- Killing, freezing and restarting nodes ----
 
     def start(self, name: str) -> None:
         """Start a node's Patroni, which starts its server."""
@@ -193,20 +190,20 @@ class Patroni(Servers):
             )
 
     def kill(self, name: str) -> None:
-        """End Patroni and every process of its server at one moment, as a loss of power would; the folder stays."""
+        """Kill Patroni and its PostgreSQL server at once, as in a power loss. The data directory remains."""
         self.freeze(name)
         self._end_frozen(name)
         self._running.pop(name).wait(STOP_SECONDS)
 
     def kill_server(self, name: str) -> None:
-        """End every process of a node's server at one moment, and leave its Patroni to find out."""
+        """Kill a node's PostgreSQL server, and leave its Patroni running."""
         pids = self._server(name)
         _stop(pids)
         for pid in pids:
             kill(pid, signal.SIGKILL)
 
     def freeze(self, name: str) -> None:
-        """Stop a node in its tracks, Patroni and all, as the host of a virtual machine does that moves it."""
+        """Suspend Patroni and its server, as during a virtual machine migration."""
         pids = [self._running[name].pid]
         _stop(pids)
         pids += self._server(name)
@@ -214,18 +211,18 @@ class Patroni(Servers):
         self._frozen[name] = pids
 
     def thaw(self, name: str) -> None:
-        """Let a node go on that was frozen."""
+        """Resume a frozen node."""
         for pid in self._frozen.pop(name):
             kill(pid, signal.SIGCONT)
 
     def kill_etcd(self) -> None:
-        """End etcd at once; what it knows stays in its folder."""
+        """Kill etcd. Its data directory remains."""
         process = self._running.pop("etcd")
         kill(process.pid, signal.SIGKILL)
         process.wait(STOP_SECONDS)
 
     def start_etcd(self) -> None:
-        """Start etcd, one member: with it, all of it comes and goes."""
+        """Start a single-member etcd cluster."""
         clients, peers = (f"http://{LOOPBACK}:{port}" for port in self._etcd)
         with (self._folder / "etcd.log").open("ab") as log:
             self._running["etcd"] = subprocess.Popen(
@@ -247,10 +244,10 @@ class Patroni(Servers):
                 start_new_session=True,
             )
 
-    # ---- from nothing, and back to it ----
+    # ---- Setup and teardown ----
 
     async def begin(self) -> None:
-        """Start etcd and the nodes, and make Relay's role, as docs/deployment.md says."""
+        """Start etcd and the nodes, and create Relay's role as docs/deployment.md describes."""
         for name in NAMES:
             self._configure(name)
         self._give(self._folder)
@@ -264,13 +261,13 @@ class Patroni(Servers):
         await self.whole()
 
     async def create_database(self) -> str:
-        """Make an empty database of Relay's role; answers its name."""
+        """Create an empty database that Relay's role owns, and return its name."""
         name = f"relay_{next(self._numbers)}"
         await self.fetch(await self.whole(), f"create database {name} owner {ROLE}")
         return name
 
     def end(self) -> None:
-        """End everything that runs."""
+        """Kill all nodes and etcd."""
         for name in [*NAMES, "etcd"]:
             if name in self._running and name not in self._frozen:
                 if name == "etcd":
@@ -282,13 +279,12 @@ class Patroni(Servers):
                 self._running.pop(name).wait(STOP_SECONDS)
 
     def log_tails(self) -> str:
-        """The ends of all logs."""
         return "\n".join(f"--- {path.name} ---\n{_tail(path)}" for path in sorted(self._folder.glob("node*.log")))
 
-    # ---- the parts ----
+    # ---- Internals ----
 
     def _configure(self, name: str) -> None:
-        """A node's folder of settings: the file that all have in common as it stands, and this node's own."""
+        """Write a node's configuration: the shared file unchanged, and the node-specific file."""
         own: dict[str, Any] = read_yaml(OPS / "node.yml")
         rest, server = (f"{LOOPBACK}:{ports[name]}" for ports in (self._rest, self._postgres))
         own["name"] = name
@@ -301,7 +297,7 @@ class Patroni(Servers):
             "bin_dir": str(find_programs().folder),
             "parameters": {
                 "unix_socket_directories": "",
-                "dynamic_shared_memory_type": "mmap",  # nothing outlives a server that was killed
+                "dynamic_shared_memory_type": "mmap",  # A killed server then leaks no shared memory.
                 "shared_buffers": "32MB",
             },
         }
@@ -309,10 +305,10 @@ class Patroni(Servers):
         folder = self._folder / name
         folder.mkdir()
         shutil.copyfile(OPS / "patroni.yml", folder / "10-patroni.yml")
-        (folder / "20-node.yml").write_text(json.dumps(own))  # which is YAML, too
+        (folder / "20-node.yml").write_text(json.dumps(own))  # JSON is valid YAML.
 
     async def _eventually(self, ask: Callable[[], Awaitable[Answer]], what: str) -> Answer:
-        """Wait for it; if it does not come, with what the nodes say last. Raises `NotInTime`."""
+        """Call `eventually`, and add the nodes' log tails to a timeout error."""
         try:
             return await eventually(ask, DEADLINE, what)
         except NotInTime as late:
@@ -331,15 +327,15 @@ class Patroni(Servers):
             return False
 
         if not wait_until(healthy, DEADLINE):
-            raise NotInTime(f"etcd does not answer\n{_tail(self._folder / 'etcd.log')}")
+            raise NotInTime(f"etcd did not become healthy\n{_tail(self._folder / 'etcd.log')}")
 
     def _server(self, name: str) -> list[int]:
-        """The processes of a node's server, the postmaster first; none if it does not run."""
+        """Suspend a node's postmaster, and return its id and those of its children. Empty if it is not running."""
         said = read_pid_file(self._folder / f"{name}-data")
         found = None if said is None else look_up(said.pid)
         if found is None or not any("postgres" in word for word in found.words):
             return []
-        _stop([found.pid])  # so that it makes no more
+        _stop([found.pid])  # It must not fork more children.
         return [found.pid, *children(found.pid)]
 
     def _end_frozen(self, name: str) -> None:
@@ -347,7 +343,7 @@ class Patroni(Servers):
         for pid in pids:
             kill(pid, signal.SIGKILL)
         if not wait_until(lambda: not any(look_up(pid) for pid in pids[1:]), DEADLINE):
-            raise NotInTime(f"{name} does not die")
+            raise NotInTime(f"{name} did not exit")
 
 
 def _stop(pids: list[int]) -> None:
@@ -361,7 +357,7 @@ def _tail(path: Path) -> str:
 
 @contextmanager
 def patroni_nodes(tools: Tools) -> Iterator[Patroni]:
-    """Three nodes of which two stream from the leader; everything is gone at the end of the block."""
+    """Run a healthy cluster in a temporary directory, and remove it on exit."""
     with throwaway_folder() as held:
         folder = held / "patroni"
         folder.mkdir(mode=0o711)

@@ -1,8 +1,4 @@
-"""A real PgBouncer with the settings of `ops/pgbouncer`, before a database of the tests.
-
-The machine's own program or Debian's package. Use it as a context manager; it is stopped and started again like any
-server.
-"""
+"""Run PgBouncer in front of a test database, with the configuration from `ops/pgbouncer`."""
 
 from __future__ import annotations
 
@@ -36,7 +32,7 @@ def pgbouncer_program():
 
 
 class PgBouncer:
-    """One before the database of an address, with so many server connections at the most."""
+    """A PgBouncer with at most `connections` server connections. Use it as a context manager."""
 
     def __init__(self, program: Program, folder: Path, dsn: str, *, connections: int = 2) -> None:
         self._program = program
@@ -45,7 +41,7 @@ class PgBouncer:
         self._connections = connections
         self._port = free_port()
         self.more = ""
-        """Further lines of its settings, from `lead_to` on."""
+        """Extra configuration lines, written by the next `set_upstream`."""
         self._process: subprocess.Popen[bytes] | None = None
 
     def __enter__(self) -> Self:
@@ -60,12 +56,12 @@ class PgBouncer:
 
     @property
     def dsn(self) -> str:
-        """Its address for the same database."""
+        """The DSN that reaches the same database through PgBouncer."""
         login = self._dsn.netloc.rpartition("@")[0]
         return urlunsplit(self._dsn._replace(netloc=f"{login}@{LOOPBACK}:{self._port}", query=""))
 
     def lead_to(self, dsn: str) -> None:
-        """Have it connect to the server of this address from its next start on, or from `reload` on."""
+        """Write the configuration for this upstream server. It takes effect on the next `start` or `reload`."""
         to = urlsplit(dsn)
         asked: Mapping[str, list[str]] = parse_qs(to.query)
         host, port = to.hostname or asked["host"][0], to.port or asked.get("port", ["5432"])[0]
@@ -81,12 +77,12 @@ class PgBouncer:
         text = SETTINGS.read_text()
         for key, value in own.items():
             text, changed = re.subn(rf"^{key} = .*", f"{key} = {value}", text, flags=re.MULTILINE)
-            assert changed == 1, f"{SETTINGS} sets {key} once"
+            assert changed == 1, f"{SETTINGS} must set {key} exactly once"
         text = text.replace("\nrelay = ", f"\n{self._dsn.path[1:]} = ")
         (self._folder / "pgbouncer.ini").write_text(f"{text}unix_socket_dir =\n{self.more}\n")
 
     def start(self) -> None:
-        """Start it, and return when it takes connections."""
+        """Start PgBouncer, and wait until it accepts connections."""
         at_home = current_account() if os.geteuid() else service_account()
         runner = Runner(at_home, find_programs(), Way.READING_ANYWHERE if os.geteuid() == 0 else Way.AS_WE_ARE)
         with (self._folder / "log").open("ab") as log:
@@ -101,12 +97,11 @@ class PgBouncer:
         assert wait_until(self._listens, SECONDS), (self._folder / "log").read_text()
 
     def reload(self) -> None:
-        """Have it read its settings again: who asks next is led by them."""
+        """Reload the configuration."""
         assert self._process is not None
         kill(self._process.pid, signal.SIGHUP)
 
     def kill(self) -> None:
-        """End it at once."""
         if self._process is not None:
             kill(self._process.pid, signal.SIGKILL)
             self._process.wait(SECONDS)

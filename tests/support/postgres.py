@@ -1,7 +1,7 @@
-"""A PostgreSQL server whose files are thrown away.
+"""Disposable PostgreSQL servers.
 
-Owns the one place where durability is given up, for speed: nothing in such a server outlives the run of the tests.
-The product has no switch for it.
+These servers trade durability for speed, because their data never outlives the test run. Relay itself has no such
+option.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ _STOP_SECONDS = 30.0
 
 @contextmanager
 def throwaway_folder() -> Iterator[Path]:
-    """A temporary folder for servers, gone afterwards; what runs in it has to be ended first.
+    """Yield a temporary directory for servers. Stop the servers before the block ends.
 
-    What an earlier run left behind because it was killed is removed at the start.
+    Directories that killed test runs left behind are removed first.
     """
     for left in sorted(Path(tempfile.gettempdir()).glob(f"{_PREFIX}*")):
         if left.lstat().st_uid == os.geteuid():
@@ -50,7 +50,7 @@ def throwaway_folder() -> Iterator[Path]:
 
 @contextmanager
 def throwaway_server(settings: Mapping[str, str] = RELAXED) -> Iterator[EmbeddedServer]:
-    """A running server in a temporary folder, both gone afterwards; its `superuser_dsn` may create databases."""
+    """Run a server in a temporary directory, and remove both on exit."""
     with throwaway_folder() as folder:
         server = EmbeddedServer(folder, settings=settings)
         try:
@@ -61,9 +61,9 @@ def throwaway_server(settings: Mapping[str, str] = RELAXED) -> Iterator[Embedded
 
 
 def remove_if_left(folder: Path) -> None:
-    """End the servers in a folder of ours and remove the folder, unless a live process runs them or is about to.
+    """Stop the servers in a directory and remove it, unless a live process holds one of its locks.
 
-    A run may hold a folder in which no server lives at the moment. It does from before there is a folder for servers.
+    A run may hold a directory in which no server is running. It takes that lock before it creates any server directory.
     """
     layouts = [Layout(folder, name) for name in _REPLICAS]
     held = [folder / _IN_USE] if (folder / _IN_USE).exists() else []
@@ -71,7 +71,7 @@ def remove_if_left(folder: Path) -> None:
         for path in (*held, *(layout.lock for layout in layouts)):
             try:
                 lock = Lock(path)
-            except (OSError, ServerInUse):  # somebody else's folder, one that is only being made, or one in use
+            except (OSError, ServerInUse):  # It is another user's, still being created, or in use.
                 return
             locks.callback(lock.release)
         for layout in layouts:
@@ -82,15 +82,15 @@ def remove_if_left(folder: Path) -> None:
 
 
 def _go_on(server: int) -> None:
-    """Wake the processes of a server that a test may have frozen: as they are, they cannot end."""
+    """Resume a server that a test may have frozen. Suspended processes cannot exit."""
     for pid in (server, *children(server)):
         kill(pid, signal.SIGCONT)
 
 
 def remove(folder: Path) -> None:
-    """Remove a folder, unless somebody else does: a stopped server is anybody's, and two cannot empty one folder.
+    """Remove a directory, unless another process is already removing it.
 
-    Whose renaming succeeds is the one who removes it.
+    Any run may clean up a stopped server. The one whose rename succeeds removes the directory.
     """
     mine = folder.with_name(f"{_REMOVED_PREFIX}{os.getpid()}-{folder.name}")
     try:

@@ -1,7 +1,6 @@
-"""A sender of events as Relay wants them to be: it repeats what was not answered, under the same key, until it is.
+"""A well-behaved event producer, which retries each event with the same idempotency key until it is accepted.
 
-Owns the connections and the record of what was accepted. Whatever happens to gateways, an event counts as accepted only
-by a 202 that came in whole.
+An event counts as accepted only after a complete 202 response.
 """
 
 from __future__ import annotations
@@ -15,12 +14,12 @@ from dataclasses import dataclass, field
 from tests.support.wire import Reply, Wire, request
 
 PAUSE_SECONDS = 0.05
-"""Between a refusal, or a connection that is not to be had, and the next try."""
+"""Delay before a retry after a 503 or a connection error."""
 
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """What is posted. The key is the event's id as well; without a type here, the body has one."""
+    """An event to post. `key` is both its idempotency key and its id. If `type` is None, the body contains the type."""
 
     key: str
     body: bytes
@@ -29,7 +28,7 @@ class Event:
 
     @property
     def bytes(self) -> bytes:
-        """The whole request."""
+        """The complete HTTP request."""
         headers = {"content-type": self.content_type, "idempotency-key": f'"{self.key}"'}
         if self.type is not None:
             headers["relay-event-type"] = self.type
@@ -37,7 +36,7 @@ class Event:
 
 
 def numbered(count: int, *, prefix: str = "event", event_type: str = "load.posted") -> list[Event]:
-    """So many events, each with a body of its own."""
+    """Return `count` events with distinct bodies."""
     return [
         Event(f"{prefix}-{number}", b'{"number": %d, "text": "%b"}' % (number, b"x" * (number % 200)), event_type)
         for number in range(count)
@@ -46,7 +45,7 @@ def numbered(count: int, *, prefix: str = "event", event_type: str = "load.poste
 
 @dataclass(slots=True)
 class Producer:
-    """Posts to some gateways over several connections each, to the next gateway after each trouble."""
+    """Posts events over several connections. After each failure, a connection moves on to the next gateway."""
 
     urls: Sequence[str]
     connections: int = 8
@@ -56,14 +55,14 @@ class Producer:
     _progress: asyncio.Condition = field(default_factory=asyncio.Condition)
 
     async def post(self, events: Iterable[Event], within: float) -> None:
-        """Post each event until it is accepted. Raises `AssertionError` for an answer but 202 or 503."""
+        """Post each event until it is accepted. Raises `AssertionError` on any status but 202 or 503."""
         waiting = iter(events)
         async with asyncio.timeout(within), asyncio.TaskGroup() as group:
             for number in range(self.connections):
                 group.create_task(self._work(waiting, number))
 
     async def has_accepted(self, count: int, within: float) -> None:
-        """Return when so many events have been accepted. Raises `TimeoutError`."""
+        """Wait until `count` events have been accepted. Raises `TimeoutError`."""
         async with asyncio.timeout(within), self._progress:
             await self._progress.wait_for(lambda: len(self.accepted) >= count)
 
@@ -79,7 +78,7 @@ class Producer:
             await asyncio.sleep(PAUSE_SECONDS)
 
     async def _over(self, wire: Wire, event: Event, waiting: Iterator[Event]) -> Event | None:
-        """Post over one connection until it ends; answers the event that is still to be posted, None after the last."""
+        """Post events until one fails. Return that event, or None when all are accepted."""
         current: Event | None = event
         while current is not None:
             try:
@@ -91,7 +90,7 @@ class Producer:
                 await self._accept(current, reply)
                 current = next(waiting, None)
                 continue
-            assert reply.status == 503, f"{current.key} was answered {reply.status}: {reply.body!r}"
+            assert reply.status == 503, f"{current.key} got status {reply.status}: {reply.body!r}"
             self.refusals[reply.status] += 1
             await asyncio.sleep(PAUSE_SECONDS)
             return current
@@ -104,13 +103,13 @@ class Producer:
 
 
 async def ask(url: str, event: Event, within: float) -> Reply:
-    """Post once. Raises `Cut` where the answer does not come, `OSError` and `TimeoutError`."""
+    """Post an event without retrying. Raises `Cut`, `OSError` or `TimeoutError` if no response arrives."""
     async with await Wire.connect(url) as wire:
         return await wire.ask(event.bytes, within)
 
 
 async def until_accepted(url: str, event: Event, within: float) -> Reply:
-    """Post one event until it is accepted, as a patient sender does; answers the 202. Raises as `Producer.post`."""
+    """Retry one event until it is accepted, and return the 202 response. Raises the same errors as `Producer.post`."""
     producer = Producer([url], connections=1)
     await producer.post([event], within)
     return producer.accepted[event.key]

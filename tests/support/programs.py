@@ -1,4 +1,4 @@
-"""Prometheus and promtool for the tests: the machine's own, or those of Debian's package."""
+"""Find the Prometheus and promtool executables."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from tests.support.tools import find_program
 
 @dataclass(frozen=True, slots=True)
 class Programs:
-    """Where they are."""
+    """The paths of the executables."""
 
     prometheus: Path
     promtool: Path

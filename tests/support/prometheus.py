@@ -1,8 +1,7 @@
-"""A real Prometheus on loopback, with Relay's own configuration and alert rules, for tests that ask what it would say.
+"""Run a real Prometheus on loopback with Relay's configuration and alert rules.
 
-`ops/prometheus` is used as it stands, but for where its targets are, how often they are scraped and, where a test
-cannot wait for minutes, the rules' durations: `Pace` says by how much those shrink, and which thresholds an alert is to
-have instead of its own.
+It uses `ops/prometheus` with different target addresses and a shorter scrape interval. A test that cannot wait for
+minutes passes `RuleOverrides` to shorten the rules' durations and change their thresholds.
 """
 
 from __future__ import annotations
@@ -32,7 +31,7 @@ CONFIGURATION = OPS / "prometheus" / "prometheus.yml"
 RULES = tuple(sorted((OPS / "prometheus" / "rules").glob("*.yml")))
 
 GATEWAY, DISPATCHER = "gateway:8080", "dispatcher:9091"
-"""The targets that the configuration names for one installation, to be found where a test has them."""
+"""The targets in the configuration, which a test maps to its own addresses."""
 
 SCRAPE_MILLISECONDS = 500
 STOP_SECONDS = 20.0
@@ -41,28 +40,27 @@ READY_SECONDS = 60.0
 _UNITS = {"ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
 _WINDOW = re.compile(r"(\[|\boffset )(\d+)(ms|s|m|h|d)\b")
 LEAST_SCRAPES = 5
-"""How many scrapes each window of a rule holds, however quick it is to be."""
+"""Minimum number of scrapes in a rule's window, whatever the speedup."""
 
 MISSED_SCRAPES = {"RelayNoGateway": 10.0, "RelayNoDispatcher": 10.0, "RelayTargetDown": 15.0}
-"""For a pace's `holds`: the alerts that a scrape raises which a busy machine has let time out."""
+"""`hold_seconds` for the alerts that one timed-out scrape on a busy machine would trigger."""
 
 _DURATION = re.compile(r"(\d+)(ms|s|m|h|d)")
 _THRESHOLD = re.compile(r"(>=?|<=?)\s*[\d.]+\s*$")
 
 
 def read_yaml(path: Path) -> Any:
-    """What a YAML file of `ops` holds."""
     return msgspec.yaml.decode(path.read_bytes())
 
 
 @cache
 def rules_of(path: Path) -> list[dict[str, Any]]:
-    """The rules of a file, recording ones and alerts, in order. Do not modify the result, which is cached."""
+    """Return a file's recording and alerting rules in order. Do not modify the result, which is cached."""
     return [rule for group in read_yaml(path)["groups"] for rule in group["rules"]]
 
 
 def alerts() -> dict[str, dict[str, Any]]:
-    """Every alert by its name."""
+    """Return all alerting rules by name."""
     return {rule["alert"]: rule for path in RULES for rule in rules_of(path) if "alert" in rule}
 
 
@@ -84,10 +82,11 @@ class Alert(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Pace:
-    """How rules are changed for a test: durations are divided by `quicker`, and the threshold at the end of the
-    expression of an alert in `thresholds` is replaced. A window keeps `LEAST_SCRAPES`. An alert in `holds` has to be
-    true for so many seconds, whatever the pace: what one scrape that comes late on a busy machine would raise. Those
-    in `untouched` stay as they are.
+    """Changes to the rules for a test.
+
+    Durations are divided by `speedup`, but each window keeps at least `MIN_SCRAPES` scrapes. `thresholds` replaces the
+    number at the end of an alert's expression. `hold_seconds` sets an alert's `for` duration regardless of the speedup.
+    Alerts in `unchanged` are left as they are.
     """
 
     quicker: int = 1
@@ -96,7 +95,7 @@ class Pace:
     untouched: frozenset[str] = frozenset()
 
     def rules(self, path: Path) -> dict[str, Any]:
-        """A rule file of `ops`, at this pace."""
+        """Return the contents of a rule file with the overrides applied."""
         content: dict[str, Any] = read_yaml(path)
         for group in content["groups"]:
             for rule in group["rules"]:
@@ -124,8 +123,9 @@ class Pace:
 
 
 class Prometheus:
-    """A Prometheus; running inside its block. `targets` says where each target of the configuration is: those that it
-    does not name are left out.
+    """A Prometheus server. Use it as a context manager.
+
+    `targets` maps the configured targets to real addresses. Other targets are not scraped.
     """
 
     def __init__(self, programs: Programs, folder: Path, targets: Mapping[str, str], pace: Pace | None = None) -> None:
@@ -171,21 +171,21 @@ class Prometheus:
             self._process.wait(STOP_SECONDS)
 
     def ask(self, path: str, **parameters: str) -> Any:
-        """The data that a call of its API answers. Raises `AssertionError` with what it says against the question."""
+        """Call the HTTP API and return its `data`. Raises `AssertionError` if it reports an error."""
         answer = self._client.get(f"/api/v1/{path}", params=parameters)
         content = answer.json()
         assert content["status"] == "success", f"{parameters}: {content.get('error')}"
         return content["data"]
 
     def query(self, expression: str, at: float | None = None) -> list[Sample]:
-        """The instant vector of an expression, now or at that Unix time; a scalar is one sample without labels."""
+        """Evaluate an instant query, now or at a Unix time. A scalar becomes one sample without labels."""
         data = self.ask("query", query=expression, **({} if at is None else {"time": str(at)}))
         if data["resultType"] == "scalar":
             return [Sample({}, float(data["result"][1]))]
         return [Sample(each["metric"], float(each["value"][1])) for each in data["result"]]
 
     def alerts(self, name: str | None = None, **labels: str) -> list[Alert]:
-        """The alerts that are pending or firing; those of one name and with these labels, if they are given."""
+        """Return the pending and firing alerts, optionally filtered by name and labels."""
         told = [
             Alert(each["labels"]["alertname"], each["state"], each["labels"], each["annotations"])
             for each in self.ask("alerts")["alerts"]
@@ -193,20 +193,20 @@ class Prometheus:
         return [alert for alert in told if name in (None, alert.name) and labels.items() <= alert.labels.items()]
 
     def firing(self, name: str, **labels: str) -> list[Alert]:
-        """The alerts of this name, with these labels, that are more than pending."""
+        """Return the firing alerts with this name and these labels."""
         return [alert for alert in self.alerts(name, **labels) if alert.state == "firing"]
 
     def rules(self) -> list[dict[str, Any]]:
-        """What it says of each rule: `name`, `type`, `health`, `lastError`."""
+        """Return each rule's status, including `name`, `type`, `health` and `lastError`."""
         return [rule for group in self.ask("rules")["groups"] for rule in group["rules"]]
 
     async def until_ready(self) -> None:
-        """Return when every target was scraped and every rule evaluated. Raises `NotInTime`."""
+        """Wait until every target has been scraped and every rule evaluated. Raises `NotInTime`."""
 
         async def is_ready() -> bool:
             assert self._process is not None
-            assert self._process.poll() is None, f"Prometheus ended: {self.log()}"
-            with contextlib.suppress(httpx.TransportError, ValueError):  # it does not listen, or not say anything, yet
+            assert self._process.poll() is None, f"Prometheus exited: {self.log()}"
+            with contextlib.suppress(httpx.TransportError, ValueError):  # It is still starting.
                 up = self.query("up")
                 unknown = [rule for rule in self.rules() if rule["health"] == "unknown"]
                 return len(up) == len(self._targets) and all(each.value for each in up) and not unknown
@@ -215,15 +215,15 @@ class Prometheus:
         await eventually(is_ready, READY_SECONDS, f"Prometheus scrapes {self._targets}")
 
     async def until(self, expression: str, within: float) -> list[Sample]:
-        """Return what an expression gives, once it gives anything. Raises `NotInTime`."""
+        """Wait until an expression returns samples, and return them. Raises `NotInTime`."""
 
         async def given() -> list[Sample]:
             return self.query(expression)
 
-        return await eventually(given, within, f"{expression} gives something")
+        return await eventually(given, within, f"{expression} returns samples")
 
     async def scraped_instant(self, within):
-        """Return a Unix time from now on before which several scrapes of every target succeeded in a row.
+        """Wait until several consecutive scrapes of every target have succeeded, and return that Unix time.
 
         On a busy machine a scrape may time out, and the target's series are then missing until the next one.
         """
@@ -238,9 +238,7 @@ class Prometheus:
         return await eventually(instant, within, "every target is scraped several times in a row")
 
     async def until_firing(self, name: str, within: float, **labels: str) -> list[Alert]:
-        """Return the alerts of this name, with these labels, once one fires. Raises `NotInTime`, with what else is
-        pending or firing.
-        """
+        """Wait until a matching alert fires, and return all that do. Raises `NotInTime`, listing the active alerts."""
 
         async def fires() -> list[Alert]:
             return self.firing(name, **labels)
@@ -248,23 +246,23 @@ class Prometheus:
         try:
             return await eventually(fires, within, f"{name} fires")
         except NotInTime as late:
-            raise NotInTime(f"{late}; there is {[(each.name, each.state) for each in self.alerts()]}") from late
+            raise NotInTime(f"{late}; active alerts: {[(each.name, each.state) for each in self.alerts()]}") from late
 
     async def until_quiet(self, name: str, within: float, **labels: str) -> None:
-        """Return once no alert of this name, with these labels, is pending or fires. Raises `NotInTime`."""
+        """Wait until no matching alert is pending or firing. Raises `NotInTime`."""
 
         async def is_quiet() -> bool:
             return not self.alerts(name, **labels)
 
-        await eventually(is_quiet, within, f"{name} is over")
+        await eventually(is_quiet, within, f"{name} is resolved")
 
     def log(self) -> str:
-        """What it had to complain of."""
+        """Return the warnings and errors that Prometheus logged."""
         path = self._folder / "prometheus.log"
         return path.read_text(errors="replace") if path.exists() else ""
 
     def _write(self) -> None:
-        """Write the configuration and the rules as they are to be here; JSON is YAML too."""
+        """Write the adapted configuration and rules as JSON, which is valid YAML."""
         configuration = read_yaml(CONFIGURATION)
         configuration["global"] = {
             "scrape_interval": f"{SCRAPE_MILLISECONDS}ms",
@@ -285,7 +283,7 @@ class Prometheus:
 
 
 def targets_of(gateway: Service, dispatcher: Service) -> dict[str, str]:
-    """Where an installation's two services are, for a `Prometheus`."""
+    """Return the `targets` argument of `Prometheus` for these services."""
     return {GATEWAY: _address(gateway), DISPATCHER: _address(dispatcher)}
 
 

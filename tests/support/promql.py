@@ -1,7 +1,7 @@
-"""What a PromQL expression speaks of: which series, by which name.
+"""Find the series that a PromQL expression refers to.
 
-No parser: strings, label matchers and the lists of labels of `by` and its like are taken out, and what is left of the
-words, but for functions, operators and durations, are names of series. Prometheus itself judges the rest.
+This is not a full parser. It removes strings, label matchers and label lists, and treats every remaining word that is
+not a function, operator or duration as a series name. Prometheus itself validates the syntax.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import re
 from relay.observability.metrics.definitions import TABLE, Kind
 
 OF_PROMETHEUS = frozenset({"up", "ALERTS"})
-"""Series that Prometheus makes itself."""
+"""Series that Prometheus generates itself."""
 
 _MATCHERS = r"\{[^{}]*\}"
 _STRING = re.compile(r"\"(?:[^\"\\]|\\.)*\"|'(?:[^'\\]|\\.)*'")
@@ -22,12 +22,12 @@ _SELECTOR = re.compile(r"([a-zA-Z_:][\w:]*)\s*(?:\{(\d+)\})?(\s*\()?")
 
 
 def series_in(expression: str) -> set[str]:
-    """The names of the series that it selects."""
+    """Return the names of the series that the expression selects."""
     return {name for name, _ in selectors_in(expression)}
 
 
 def selectors_in(expression: str) -> set[tuple[str, str]]:
-    """Each selector: a name with its label matchers as they stand there, braces and all, or an empty text."""
+    """Return each selector as a name and its label matchers, including the braces. The matchers may be empty."""
     kept: list[str] = []
 
     def keep(found: re.Match[str]) -> str:
@@ -45,7 +45,7 @@ def selectors_in(expression: str) -> set[tuple[str, str]]:
 
 
 def known_series() -> set[str]:
-    """Every name that Relay or Prometheus exports."""
+    """Return every series name that Relay or Prometheus exports."""
     known = set(OF_PROMETHEUS)
     for metric in TABLE:
         if metric.kind is Kind.HISTOGRAM:

@@ -1,4 +1,4 @@
-"""Barriers for tests."""
+"""A quorum barrier for tests that do not use replication."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from tests.support.world import real_ambient
 
 
 def barrier_of_one(database: Database) -> Barrier:
-    """A journal on one machine, where there is nothing to wait for."""
+    """Return a barrier with a quorum of one, which never waits."""
     return Barrier(database, quorum=1, seconds=0.25, ambient=real_ambient(), emit=_unheard)
 
 
 def _unheard(_: Happening) -> None:
-    """Tell nobody."""
+    """Discard the event."""

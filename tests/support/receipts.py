@@ -1,7 +1,4 @@
-"""Receipts, deliveries and attempts as the API writes them, for tests of what is told and drawn of them.
-
-Owns plain ones; a test says what is special about its own.
-"""
+"""Factories for receipts, deliveries and attempts in the API's JSON format, for tests of how they are displayed."""
 
 from __future__ import annotations
 
@@ -14,17 +11,16 @@ ID = "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1"
 
 
 def at(seconds: float) -> str:
-    """An instant so many seconds after the request, as the API writes it."""
+    """Return the timestamp `seconds` after the event was received, in the API's format."""
     return (RECEIVED + timedelta(seconds=seconds)).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
 def moment(boundary: str, what: str, ms: float, consumer: str | None = None) -> dict[str, Any]:
-    """A line of the timeline."""
     return {"boundary": boundary, "what": what, "at_ms": ms, "consumer": consumer}
 
 
 def delivery(**facts: Any) -> dict[str, Any]:
-    """One that waits for its first attempt, but for these facts."""
+    """Return a delivery that is waiting for its first attempt."""
     return {
         "id": ID,
         "endpoint_id": "ep_1",
@@ -46,7 +42,7 @@ def delivery(**facts: Any) -> dict[str, Any]:
 
 
 def attempt(number: int, seconds: float, outcome: str = "retryable", **facts: Any) -> dict[str, Any]:
-    """An attempt that was handed to the network so many seconds after the request."""
+    """Return an attempt that was sent `seconds` after the event was received."""
     return {
         "attempt": number,
         "generation": 0,
@@ -68,13 +64,13 @@ def attempt(number: int, seconds: float, outcome: str = "retryable", **facts: An
 
 
 def wait(seconds: float, until: float, gate: str) -> dict[str, Any]:
-    """A wait behind a gate that was told when it opened, at `until`."""
+    """Return the record of a deferral that lasted `seconds` and ended at `until`."""
     nothing = dict.fromkeys(("status_code", "wait_ms", "connect_ms", "send_ms", "first_byte_ms", "total_ms"))
     return attempt(1, until, "deferred", reason=gate, deferred_for_ms=int(seconds * 1000), **nothing)
 
 
 def receipt(*deliveries: dict[str, Any], moments: tuple[dict[str, Any], ...] = (), **facts: Any) -> dict[str, Any]:
-    """A receipt with these deliveries, routed 7 ms after the request, and what happened since."""
+    """Return a receipt that was routed after 7 ms, with these deliveries and later timeline entries."""
     begin = (
         moment("B1", "checked", 0.1),
         moment("B1", "receipt_assigned", 0.2),

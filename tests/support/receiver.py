@@ -1,7 +1,7 @@
-"""The real testkit receiver on a free loopback port, for tests to send to.
+"""Run the testkit receiver on a free loopback port.
 
-It runs in a thread with an event loop of its own, so it goes on answering whatever the test's own loop does, and a
-test can look at what arrived without asking over HTTP. Every wait has a deadline.
+It has its own thread and event loop, so it keeps responding while the test blocks. Tests read the received requests
+directly instead of over HTTP. Every wait has a timeout.
 """
 
 import asyncio
@@ -29,10 +29,10 @@ STOP_SECONDS = 60.0
 
 
 class Receiver:
-    """A running receiver; use it as a context manager.
+    """A running receiver that keeps request bodies. Use it as a context manager.
 
-    Bodies are kept. `secret` is what `/verify` accepts from the start (see also `trust`); `relay_url` and `api_key`
-    are for `/ack-later`; with `tls` it serves HTTPS under the authority in `ca_file`.
+    `secret` is the initial secret for `/verify` (see also `trust`). `relay_url` and `api_key` are for `/ack-later`.
+    With `tls`, it serves HTTPS with a certificate from the CA in `ca_file`.
     """
 
     def __init__(
@@ -84,7 +84,7 @@ class Receiver:
         self.close()
 
     def close(self) -> None:
-        """Stop it, whatever it holds open, and free its port. Raises what its thread died of."""
+        """Stop the receiver, even with open connections. Raises `RuntimeError` if its thread crashed."""
         if self._loop is not None and self._stop is not None and self._thread.is_alive():
             self._loop.call_soon_threadsafe(self._stop.set)
         self._thread.join(STOP_SECONDS)
@@ -92,38 +92,37 @@ class Receiver:
         if self._thread.is_alive():
             raise RuntimeError("the receiver did not stop")
         if self._failure is not None:
-            raise RuntimeError("the receiver died") from self._failure
+            raise RuntimeError("the receiver crashed") from self._failure
 
     @property
     def port(self) -> int:
-        """The port that it listens on."""
         assert self._port is not None
         return self._port
 
     @property
     def ca_file(self) -> Path:
-        """The authority to trust, where it was started with `tls`."""
+        """The CA certificate that clients must trust. Requires `tls`."""
         assert self._certificate is not None
         return self._certificate.authority
 
     def url(self, path: str = "/ok") -> str:
-        """The url of a mode, for example `url("/slow/ledger-writer?ms=20")`."""
+        """Return the URL for a path, for example `url("/slow/ledger-writer?ms=20")`."""
         host = f"[{self._host}]" if ":" in self._host else self._host
         return f"{'https' if self._with_tls else 'http'}://{host}:{self.port}{path}"
 
     def received(self, path: str | None = None) -> list[Arrival]:
-        """What has arrived so far, in order; only at this path if one is given."""
+        """Return the requests received so far, in order, optionally for one path only."""
         with self._changed:
             return list(self._at(path))
 
     def bodies(self, path: str | None = None) -> list[bytes]:
-        """The bytes of the bodies that have arrived so far, in order."""
+        """Return the bodies received so far, in order."""
         return [arrival.body for arrival in self.received(path) if arrival.body is not None]
 
     def wait_for(self, count: int, within: float, path: str | None = None) -> list[Arrival]:
-        """Wait until that many have arrived, and return all that have. Raises `AssertionError` after `within` seconds.
+        """Wait for `count` requests, and return all that were received. Raises `AssertionError` on timeout.
 
-        It blocks the thread; where the test's own loop has work to do, await `arrive` instead.
+        This blocks the thread. If the test's event loop must keep running, use `wait_for_async`.
         """
         with self._changed:
             if not self._changed.wait_for(lambda: len(self._at(path)) >= count, within):
@@ -132,11 +131,11 @@ class Receiver:
             return list(self._at(path))
 
     async def arrive(self, count: int, within: float, path: str | None = None) -> list[Arrival]:
-        """`wait_for`, but for coroutines."""
+        """Call `wait_for` without blocking the event loop."""
         return await asyncio.to_thread(self.wait_for, count, within, path)
 
     def trust(self, secret: str, name: str = "") -> None:
-        """Let `/verify` accept this secret too, or `/verify/<name>` alone."""
+        """Add a secret for `/verify`, or only for `/verify/<name>`."""
         assert self._loop is not None
         assert self._app is not None
         added = threading.Event()
@@ -148,10 +147,10 @@ class Receiver:
 
         self._loop.call_soon_threadsafe(add)
         if not added.wait(START_SECONDS):
-            raise RuntimeError("the receiver does not react")
+            raise RuntimeError("the receiver is not responding")
 
     def clear(self) -> None:
-        """Forget what has arrived so far."""
+        """Discard the requests received so far."""
         with self._changed:
             self._arrived.clear()
             self._arrived_at.clear()
@@ -163,7 +162,7 @@ class Receiver:
         try:
             with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
                 runner.run(self._serve())
-        except BaseException as failure:  # noqa: BLE001 - handed over to the thread that waits for the start or the stop
+        except BaseException as failure:  # noqa: BLE001 - close() and __enter__() re-raise it
             self._failure = failure
             with self._changed:
                 self._changed.notify_all()

@@ -1,4 +1,4 @@
-"""A database that refuses the records of attempts, as a broken constraint or another's trigger would."""
+"""Make the database reject inserts of attempts, as a violated constraint or a third-party trigger would."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ UNIQUE_VIOLATION, DISK_FULL, READ_ONLY = "23505", "53100", "25006"
 
 
 async def refuse_records(database: Database, *, code: str = UNIQUE_VIOLATION, where: str = "true") -> None:
-    """From now on the record of an attempt (`new`) for which the condition holds is refused with that error."""
+    """Fail with this SQLSTATE on every inserted attempt that matches `where`. The row is available as `new`."""
     async with database.transaction() as connection:
         await connection.execute(_FUNCTION)
         await connection.execute(
@@ -24,6 +24,6 @@ async def refuse_records(database: Database, *, code: str = UNIQUE_VIOLATION, wh
 
 
 async def accept_records(database: Database) -> None:
-    """Take the refusal back."""
+    """Undo `reject_attempt_inserts`."""
     async with database.connection() as connection:
         await connection.execute("drop trigger refuse_record on delivery_attempts")

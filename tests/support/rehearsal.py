@@ -1,8 +1,8 @@
-"""The commands of a page, run by a shell on a running Relay that has what they speak of.
+"""Run the documentation's shell examples against a live Relay.
 
-Owns the stage: a home that is thrown away, free ports in the place of the usual ones, real ids in the place of samples,
-and a few words of shell around what must not stay as a page has it. What is changed in a command is here and nowhere
-else, so a page can say to people what it wants to.
+The examples run in a temporary home directory. Default ports become free ports, sample ids become real ids, and
+long-running commands are started and then stopped. All substitutions are made here, so the docs need no changes for
+testing.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ curl() {
     command curl --silent --show-error --fail-with-body ${key:+-H "Authorization: Bearer $key"} "$@"
 }
 said() { grep -oE "$1" "$HOME/said" | tail -1; }
-# A command that stays: it runs, and is stopped in order.
+# Start a long-running command, wait until it is up, and stop it gracefully.
 stays() {
     : > "$HOME/stays"
     "$BASH" -c "exec env RELAY_DATA_DIR=${2:-$RELAY_DATA_DIR} $1" > "$HOME/stays" 2>> "$HOME/stays.log" & local pid=$!
@@ -64,12 +64,12 @@ stays() {
 
 
 class DidNotRun(AssertionError):
-    """A block of a page failed."""
+    """A documentation example failed."""
 
 
 @dataclass(slots=True)
 class Stage:
-    """A running Relay with a home, and what stands in the place of a page's samples."""
+    """A running Relay, its home directory, and the real values that replace the samples in the docs."""
 
     installation: Installation
     api: str
@@ -82,9 +82,9 @@ class Stage:
     spoken: dict[str, str] = field(default_factory=dict)
 
     def here(self, text: str) -> str:
-        """The commands of a page with this stage's names."""
+        """Return the commands with the samples replaced by this environment's values."""
         for pattern, instead in self._replacements():
-            text = instead.join(re.split(pattern, text))  # as it stands, whatever is in it
+            text = instead.join(re.split(pattern, text))  # Unlike re.sub, this inserts the text literally.
         if foreign := re.search(FOREIGN_URL, text):
             raise DidNotRun(
                 f"{foreign[0]} is not on this machine. Add a replacement for it to tests/support/rehearsal.py."
@@ -92,7 +92,7 @@ class Stage:
         return STAYS.sub(lambda found: f"stays {_quoted(found[1])}{self._apart(found[1])}", text)
 
     def run(self, script: str, what: str) -> None:
-        """Run commands to their end. Raises `DidNotRun`."""
+        """Run a script to completion. Raises `ExampleFailed`."""
         home = self.installation.folder
         with (home / "said").open("a") as said:
             try:
@@ -108,13 +108,13 @@ class Stage:
                     check=False,
                 )
             except subprocess.TimeoutExpired as late:
-                raise DidNotRun(f"{what} does not end: {self.here(script)}") from late
+                raise DidNotRun(f"{what} timed out: {self.here(script)}") from late
         if done.returncode:
             tail = (home / "said").read_text()[-1500:]
-            raise DidNotRun(f"{what} ended with {done.returncode}: {self.here(script)}\n{done.stderr}\n…{tail}")
+            raise DidNotRun(f"{what} exited with status {done.returncode}: {self.here(script)}\n{done.stderr}\n…{tail}")
 
     def _environment(self) -> dict[str, str]:
-        """What a shell has from outside: a key, and what a receiver finds in a delivery's headers."""
+        """Return the shell's environment, with the API key and the ids that a receiver would read from headers."""
         known = {"RELAY_API_KEY": self.key, "RECEIPT_ID": self.ids.get("rcp"), "DELIVERY_ID": self.ids.get("delivery")}
         return self.environment | {name: value for name, value in known.items() if value is not None}
 
@@ -125,7 +125,7 @@ class Stage:
         yield r"http://127\.0\.0\.1:9091", self.metrics.removesuffix("/metrics")
         yield r"http://127\.0\.0\.1:9099", self.receiver
         yield r"\.venv/bin/relay", str(RELAY)
-        # the shell's own bind is for what it starts; this looks for what runs
+        # The shell's RELAY_METRICS_BIND is for new processes, but `relay top` must read from the running one.
         yield r"\brelay top\b", f"RELAY_METRICS_BIND={urlsplit(self.metrics).netloc} relay top"
         yield r"'?postgresql://[\w:…]+@[\w.,]+/relay'?", _quoted(self.database)
         yield r"rlk_…", "$(said 'rlk_[A-Za-z0-9_-]+')"
@@ -137,7 +137,7 @@ class Stage:
             yield r"\b[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}\b", self.ids["delivery"]
 
     def _apart(self, command: str) -> str:
-        """`relay up` has a data folder of its own, since this one is in use."""
+        """Return a separate data directory for `relay up`, because the default one is in use."""
         return f" {_quoted(str(self.installation.folder / 'another'))}" if re.search(r"relay up\b", command) else ""
 
 
@@ -146,9 +146,9 @@ def _quoted(text: str) -> str:
 
 
 def stage(installation: Installation, database: str) -> Stage:
-    """Start a Relay with everything that a page may speak of. The installation ends it."""
+    """Start a Relay and create the files that the examples use. Closing the installation stops it."""
     testkit = f"{LOOPBACK}:{free_port()}"
-    # the chats are those of the receiver
+    # The testkit receiver stands in for the chat platforms.
     chats = {"telegram_url": f"http://{testkit}", "discord_url": f"http://{testkit}/api"}
     running = installation.up("--dev", testkit_bind=testkit, **chats).started
     home = installation.folder
@@ -172,7 +172,7 @@ def stage(installation: Installation, database: str) -> Stage:
 
 
 def play(on: Stage, blocks: Sequence[Block]) -> None:
-    """Run the blocks of a page in one shell, so that each has what those before it set. Raises `DidNotRun`."""
+    """Run a page's blocks in one shell, so that later blocks see earlier variables. Raises `ExampleFailed`."""
     at = on.installation.folder / "at"
     seen: set[str] = set()
     script = "\n".join(f"echo {block} > {at}\n{_once(block.text, seen)}" for block in blocks)
@@ -183,7 +183,7 @@ def play(on: Stage, blocks: Sequence[Block]) -> None:
 
 
 def _once(text: str, seen: set[str]) -> str:
-    """The commands without those that only look and stood on the page before."""
+    """Remove read-only commands that already appeared on the page."""
     lines = []
     for line in text.splitlines():
         command = line.partition(" #")[0].strip()
@@ -194,7 +194,7 @@ def _once(text: str, seen: set[str]) -> str:
 
 
 class Properties:
-    """What the examples of commands and calls speak of, made anew before each."""
+    """Creates the resources that the CLI and API examples refer to, before each example."""
 
     def __init__(self, on: Stage) -> None:
         self._stage = on
@@ -204,11 +204,10 @@ class Properties:
         self._client.headers["authorization"] = f"Bearer {on.key}"
 
     def close(self) -> None:
-        """Let go of the gateway."""
         self._client.close()
 
     def ready(self) -> None:
-        """Have everything that is spoken of, under the names and ids by which it is."""
+        """Ensure that every resource exists under the name that the examples use."""
         ids = self._stage.ids
         self._call("PUT", "/schemas/invoice.paid/v3", content=SCHEMA)
         ledger = {"url": f"{self._stage.receiver}/ok", "name": "ledger", "event_types": ["invoice.*"]}
@@ -228,13 +227,13 @@ class Properties:
             self._call("GET", f"/receipts/{ids['rcp']}/wait?timeout=20")
 
     def delivered(self) -> None:
-        """Have a delivery, and with it the endpoint that the pages for whoever is on call speak of."""
+        """Create a completed delivery to `crm`, the endpoint in the operations pages."""
         self._have("endpoints", {"url": f"{self._stage.receiver}/ok", "name": "crm", "event_types": ["sample"]})
         self._delivery(self._call("POST", "/events", {"type": "sample"}), "crm")
         self._call("GET", f"/receipts/{self._stage.ids['rcp']}/wait?timeout=20")
 
     def refused(self) -> None:
-        """Have a delivery that its endpoint has refused, and so waits for a person."""
+        """Create a dead letter by sending to an endpoint that returns 400."""
         self._have(
             "endpoints", {"url": f"{self._stage.receiver}/status/400", "name": "broken", "event_types": ["broken"]}
         )
@@ -242,11 +241,11 @@ class Properties:
         delivery = self._delivery(taken, "broken")
         ends = time.monotonic() + REFUSED_SECONDS
         while self._call("GET", f"/deliveries/{delivery}")["status"] != "dead":
-            assert time.monotonic() < ends, "the delivery is not refused in time"
+            assert time.monotonic() < ends, "the delivery was not dead-lettered in time"
             time.sleep(LOOK_AGAIN_SECONDS)
 
     def tenant(self, example: str, *, is_there: bool) -> None:
-        """Have the tenant that an example speaks of under another id, since none is given twice."""
+        """Map each tenant id in the example to a new one, because tenant ids cannot be reused."""
         for spoken in set(re.findall(r"\bacct_(?!default)\w+", example)):
             self._tenants += 1
             self._stage.spoken[spoken] = f"acct_page{self._tenants}"
@@ -254,7 +253,7 @@ class Properties:
                 self._call("POST", "/tenants", {"name": "Acme", "id": self._stage.spoken[spoken]})
 
     def away(self, kind: str) -> None:
-        """Have nothing of one kind but the key of this stage."""
+        """Delete all resources of one kind, except the defaults and this environment's key."""
         if kind == "tenants":
             return
         for each in self._call("GET", f"/{kind}?limit=100")["data"]:
@@ -262,7 +261,7 @@ class Properties:
                 self._call("DELETE", f"/{kind}/{each['id']}")
 
     def _delivery(self, taken: Mapping[str, Any], consumer: str) -> str:
-        """The delivery to one endpoint, which samples stand for from now on."""
+        """Return the id of the delivery to one endpoint, and use it in place of sample ids from now on."""
         (delivery,) = (each["id"] for each in taken["deliveries"] if each["consumer"] == consumer)
         self._stage.ids |= {"rcp": taken["receipt_id"], "delivery": delivery}
         return str(delivery)

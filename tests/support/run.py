@@ -1,11 +1,11 @@
-"""One run of the tests: the folder for what it makes for a while, and the end of everything that it started.
+"""Give each test run its own temporary directory, and clean up everything that the run started.
 
-Owns the claim that a run leaves no process, folder or socket behind, however its workers end. Temporary folders lie in
-the run's own, which is in memory if there is room: a server of the tests makes thousands of databases. Only pytest's
-lie elsewhere, since it keeps some of them. A process of the run is one that has one of these places in its environment,
-or a server that works there.
+A run leaves no process, directory or socket behind, however its workers exit. Its directory is in memory if there is
+enough space, because the tests create thousands of databases. Only pytest's own temporary directories are elsewhere,
+because pytest keeps some of them. A process belongs to the run if its environment mentions one of these directories, or
+if it is a PostgreSQL server that works in one.
 
-That each test ends what it started is the rule; this here is for workers and runs that were killed.
+Each test must still stop what it starts. This module is for workers and runs that were killed.
 """
 
 from __future__ import annotations
@@ -36,29 +36,29 @@ _OURS = {"lock", _PLACES, _SHARED}
 _ENDS_SECONDS = 15.0
 _KILLED_SECONDS = 15.0
 _LOOK_AGAIN_SECONDS = 0.05
-_MEMORY = Path("/dev/shm")  # noqa: S108 - the folder in it is made by mkdtemp
+_MEMORY = Path("/dev/shm")  # noqa: S108 - mkdtemp creates the directory inside it
 _ROOM = 6 * 1024**3
-"""Bytes; twice what the servers of six workers held together."""
+"""Twice the peak usage of six workers' servers."""
 
 
 class Run:
-    """A run and its folder, held by a lock as long as the run goes on."""
+    """A test run and its directory, which stays locked until the run ends."""
 
     def __init__(self, folder: Path) -> None:
-        """Take the folder. Raises `ServerInUse` if a live run holds it, and `OSError`."""
+        """Lock the directory. Raises `ServerInUse` if a live run holds it, or `OSError`."""
         self.folder = folder
         self._lock = Lock(folder / "lock")
 
     @classmethod
     def begin(cls) -> Run:
-        """Remove what killed runs of this user left, then make a folder, in which temporary folders lie from now on."""
+        """Clean up after this user's killed runs. Then create a directory and make it the temporary directory."""
         disk = Path(tempfile.gettempdir())
         for folder in [*disk.glob(f"{_PREFIX}*"), *_MEMORY.glob(f"{_PREFIX}*")]:
-            with contextlib.suppress(OSError, ServerInUse):  # somebody else removes it, or it goes on
+            with contextlib.suppress(OSError, ServerInUse):  # The run is alive, or another one is removing it.
                 if folder.lstat().st_uid == os.geteuid():
                     cls(folder).end(within=0)
         made = Path(tempfile.mkdtemp(prefix=f"new-{_PREFIX}", dir=_MEMORY if _has_room(_MEMORY) else disk))
-        made.chmod(0o711)  # servers under test may run under another account
+        made.chmod(0o711)  # Test servers may run as another user.
         run = cls(made)
         run.folder = made.rename(made.with_name(made.name.removeprefix("new-")))
         run.watch(run.folder)
@@ -67,23 +67,23 @@ class Run:
         return run
 
     def watch(self, place: Path) -> None:
-        """Count what works in this folder as the run's."""
+        """Treat processes that use this directory as part of the run."""
         with (self.folder / _PLACES).open("a") as places:
             places.write(f"{place}\n")
 
     def processes(self) -> dict[int, str]:
-        """The processes of the run but for this one, with their command lines."""
+        """Return the command lines of the run's other processes, by process id."""
         places = (self.folder / _PLACES).read_text().splitlines()
         found = {}
         for entry in Path("/proc").iterdir():
             if entry.name.isdigit() and int(entry.name) != os.getpid():
-                with contextlib.suppress(OSError):  # it is gone, or another user's
+                with contextlib.suppress(OSError):  # The process has exited or belongs to another user.
                     if any(_is_of(entry, place) for place in places):
                         found[int(entry.name)] = (entry / "cmdline").read_bytes().replace(b"\0", b" ").decode().strip()
         return found
 
     def end(self, *, within: float = _ENDS_SECONDS) -> list[str]:
-        """Kill what has not ended within so many seconds and remove the folder; answers what was left there."""
+        """Kill the processes that outlast the timeout, remove the directory, and return a list of the leftovers."""
         ends = time.monotonic() + within
         while self.processes() and time.monotonic() < ends:
             time.sleep(_LOOK_AGAIN_SECONDS)
@@ -102,7 +102,7 @@ class Run:
 
 
 def once(name: str, make: Callable[[], Made]) -> Made:
-    """What is made once in a run, by the worker that needs it first, and then is every worker's. It can be pickled."""
+    """Compute a picklable value once per run, and share it between the workers."""
     folder = Path(tempfile.gettempdir()) / _SHARED
     folder.mkdir(exist_ok=True)
     kept = folder / name
@@ -115,12 +115,12 @@ def once(name: str, make: Callable[[], Made]) -> Made:
 
 
 def is_in_memory() -> bool:
-    """Whether temporary folders lie in memory."""
+    """Return whether the temporary directory is in memory."""
     return Path(tempfile.gettempdir()).is_relative_to(_MEMORY)
 
 
 def _unmount_below(folder: Path) -> None:
-    """Take off the small file systems that tests had mounted there; whoever may mount may do that."""
+    """Unmount the file systems that tests mounted below the directory."""
     places = [line.split()[1] for line in Path("/proc/self/mounts").read_text().splitlines()]
     for place in places:
         if Path(place).is_relative_to(folder):
@@ -132,8 +132,8 @@ def _has_room(folder: Path) -> bool:
 
 
 def _is_of(process: Path, place: str) -> bool:
-    """Whether a process works for the run that has this place. Raises `OSError`."""
-    here = re.compile(re.escape(place).encode() + rb"(?![\w-])")  # and not in one whose name begins alike
+    """Return whether a process belongs to the run that uses this path. Raises `OSError`."""
+    here = re.compile(re.escape(place).encode() + rb"(?![\w-])")  # Do not match a longer directory name.
     if here.search((process / "environ").read_bytes()):
         return True
     works_here = here.search(os.fsencode((process / "cwd").readlink())) is not None

@@ -1,10 +1,10 @@
-"""What was logged, with the fields that travel beside a record's message."""
+"""Read captured log records, including their structured fields."""
 
 import pytest
 
 
 def said(caplog: pytest.LogCaptureFixture) -> str:
-    """All of it as one text."""
+    """Return all messages, fields and exceptions as one string."""
     return "\n".join(
         f"{record.getMessage()} {getattr(record, 'fields', {})} {record.exc_text or record.exc_info or ''}"
         for record in caplog.records

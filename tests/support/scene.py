@@ -1,7 +1,6 @@
-"""A Relay in which there is something to see: deliveries that arrived, wait, stopped or were given up, each for its own
-reason, made by real processes and a real receiver.
+"""A running Relay that has deliveries in every state: delivered, waiting, blocked and dead, for various reasons.
 
-Owns what is there, and the handle to it. Every state is waited for, so whoever is handed a scene finds all of them.
+Real processes and a real receiver produce the states. Setup waits until all of them have been reached.
 """
 
 from __future__ import annotations
@@ -41,7 +40,7 @@ STAYS = {
     "RELAY_BREAKER_MAX_COOLDOWN_SECS": "3000",
     "RELAY_RECEIPT_DEADLINE_SECS": "3000",
 }
-"""Settings under which what a scene is in goes on for longer than anybody looks."""
+"""Settings that keep the states from changing during a test."""
 
 OFTEN = {"max_attempts": 50, "base_seconds": 0.05, "max_seconds": 0.1, "window_seconds": 3600}
 THRICE = {"max_attempts": 3, "base_seconds": 0.05, "max_seconds": 0.1, "window_seconds": 3600}
@@ -54,7 +53,7 @@ Delivery = Mapping[str, Any]
 
 @dataclass(slots=True)
 class Scene:
-    """`receipts` and `endpoints` are ids by what they are there for, `admin` and `read` the secrets of two keys."""
+    """A populated Relay. `receipts` and `endpoints` map names to ids. `admin` and `read` are API key secrets."""
 
     installation: Installation
     gateway: Service
@@ -66,15 +65,15 @@ class Scene:
     receipts: dict[str, str] = field(default_factory=dict)
     endpoints: dict[str, str] = field(default_factory=dict)
     looked_at: list[str] = field(default_factory=list)
-    """The names of the endpoints that stand for all of them."""
+    """The names of a representative subset of the endpoints."""
     schemas: list[str] = field(default_factory=list)
-    """Names of schemas with their versions, `order.paid/v1`."""
+    """Schema names with versions, such as `order.paid/v1`."""
     nowhere: str = f"http://{LOOPBACK}:9/"
-    """A URL for endpoints that should receive nothing. `stage` points it at the scene's own receiver."""
+    """A URL for endpoints that should receive nothing. `populate` points it at the showcase's own receiver."""
 
     @contextmanager
     def api(self) -> Iterator[httpx.Client]:
-        """The API for the admin's key."""
+        """Yield an API client that uses the admin key."""
         headers = {"authorization": f"Bearer {self.admin}"}
         with httpx.Client(
             base_url=self.gateway.url, headers=headers, timeout=SEEN_SECONDS, trust_env=False, verify=TRUSTING_NOBODY
@@ -82,14 +81,14 @@ class Scene:
             yield client
 
     def call(self, method: str, path: str, body: Any = None) -> Any:
-        """One call that must succeed; answers its JSON."""
+        """Make an API call that must succeed, and return its JSON."""
         with self.api() as client:
             answer = client.request(method, path, json=body)
         assert answer.is_success, f"{method} {path}: {answer.text}"
         return answer.json() if answer.content else None
 
     def new_tenant(self) -> Scene:
-        """Create a tenant on the same processes, and return its empty scene."""
+        """Create a tenant on the same processes, and return its empty showcase."""
         tenant = self._as_operator("/v1/tenants", {"name": "Another tenant"})["id"]
         key = self._as_operator("/v1/keys", {"name": "operations", "scopes": ["admin"], "tenant": tenant})
         return Scene(self.installation, self.gateway, key["secret"], operator=self.operator, nowhere=self.nowhere)
@@ -98,18 +97,18 @@ class Scene:
         return replace(self, admin=self.operator).call("POST", path, body)
 
     def endpoint(self, name: str, url: str, **fields: Any) -> str:
-        """A new endpoint that no rate holds back soon, unless the fields say otherwise."""
+        """Create an endpoint, by default with a high rate limit, and return its id."""
         made = self.call("POST", "/v1/endpoints", {"name": name, "url": url, **PLENTY, **fields})
         self.endpoints[name] = made["id"]
         return str(made["id"])
 
     def schema(self, name: str, document: Any) -> None:
-        """A new schema."""
+        """Register a schema."""
         self.call("PUT", f"/v1/schemas/{name}", document)
         self.schemas.append(name)
 
     def send(self, kind: str, payload: Any = ORDER, **headers: str) -> str:
-        """Post an event; answers its receipt's id."""
+        """Post an event, and return its receipt id."""
         body = payload if isinstance(payload, bytes) else json.dumps({"type": kind, "data": payload}).encode()
         sent = {"content-type": "application/json"} | {name.replace("_", "-"): text for name, text in headers.items()}
         with self.api() as client:
@@ -118,7 +117,7 @@ class Scene:
         return str(answer.json()["receipt_id"])
 
     async def until(self, receipt: str, holds: Callable[[Mapping[str, Delivery]], bool], what: str) -> None:
-        """Return when the receipt's deliveries, by consumer, are so. Raises `NotInTime`."""
+        """Wait until the condition holds for the receipt's deliveries, keyed by endpoint name. Raises `NotInTime`."""
 
         async def is_so() -> bool:
             shown = self.call("GET", f"/v1/receipts/{receipt}")
@@ -132,7 +131,7 @@ def _all(status: str) -> Callable[[Mapping[str, Delivery]], bool]:
 
 
 def started(installation: Installation, port: int) -> Scene:
-    """A gateway with two workers and a dispatcher, and a key each that may change things and look."""
+    """Start a gateway with two workers and a dispatcher, and create operator, admin and read keys."""
     installation.environment |= STAYS
     made = installation.run("keys", "create", "operator", "--local", "--scope", "operator", "--json")
     assert made.returncode == 0, made.stderr
@@ -147,7 +146,7 @@ def started(installation: Installation, port: int) -> Scene:
 
 
 async def stage(scene: Scene, receiver: Receiver) -> None:
-    """Bring everything about that there is to see."""
+    """Create the endpoints and events, and wait until every state is reached."""
     at, receipts = receiver.url, scene.receipts
     scene.nowhere = at("/ok/nowhere")
     for name, path in (
@@ -192,7 +191,6 @@ async def stage(scene: Scene, receiver: Receiver) -> None:
 
 
 async def _come_about(scene: Scene) -> None:
-    """Wait for every state."""
     receipts = scene.receipts
     await scene.until(receipts["acked"], lambda each: each["bookkeeper"]["attempts"] > 0, "sent to bookkeeper")
     scene.call("POST", f"/v1/receipts/{receipts['acked']}/acks", {"consumer": "bookkeeper"})
@@ -202,13 +200,15 @@ async def _come_about(scene: Scene) -> None:
     await scene.until(receipts["opened"], lambda each: each["crm"]["waiting_for"] == "breaker", "an open breaker")
     await scene.until(receipts["behind"], lambda each: each["partner"]["waiting_for"] == "rate_limit", "a rate limit")
     await scene.until(receipts["paused"], lambda each: each["archive"]["waiting_for"] == "paused", "a pause")
-    await scene.until(receipts["unacked"], lambda each: each["payouts"]["waiting_for"] == "ack", "an ack awaited")
-    await scene.until(receipts["redriven"], _all("delivered"), "sent again")
+    await scene.until(
+        receipts["unacked"], lambda each: each["payouts"]["waiting_for"] == "ack", "an awaited acknowledgment"
+    )
+    await scene.until(receipts["redriven"], _all("delivered"), "the re-driven delivery")
 
 
 @contextmanager
 def scene(installation: Installation) -> Iterator[Scene]:
-    """A scene on that installation, which is ended by whoever made it."""
+    """Yield a showcase on the installation. The caller closes the installation."""
     port = free_port()
     with Receiver(relay_url=f"http://{LOOPBACK}:{port}") as receiver:
         made = started(installation, port)
@@ -218,7 +218,7 @@ def scene(installation: Installation) -> Iterator[Scene]:
 
 @contextmanager
 def scene_of_its_own(settings: Mapping[str, str] | None = None) -> Iterator[Scene]:
-    """A scene with a server and a folder of its own, both gone afterwards: for commands, which no test runs."""
+    """Yield a showcase with its own temporary database server and directory, for scripts that run outside pytest."""
     with throwaway_server({}) as server, tempfile.TemporaryDirectory(prefix="relay-scene-") as folder:
         installation = Installation(Path(folder), server.dsn, settings)
         migrated = installation.run("migrate")

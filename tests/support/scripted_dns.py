@@ -1,4 +1,4 @@
-"""A name server on loopback that answers as a test says, or not at all."""
+"""A loopback DNS server whose responses a test controls."""
 
 import socket
 import struct
@@ -15,7 +15,7 @@ A, AAAA, SOA = 1, 28, 6
 
 @dataclass(frozen=True, slots=True)
 class Records:
-    """An answer: addresses of the asked family (others are left out), and how long they may be kept."""
+    """A response with addresses and their TTL. Only addresses of the queried family are returned."""
 
     addresses: Sequence[str]
     ttl: int = 0
@@ -23,7 +23,7 @@ class Records:
 
 @dataclass(frozen=True, slots=True)
 class Missing:
-    """The name does not exist."""
+    """The hostname does not exist (NXDOMAIN)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +33,7 @@ class Broken:
 
 @dataclass(frozen=True, slots=True)
 class Silent:
-    """No answer ever; for AAAA alone if `only_ipv6`."""
+    """The server never responds. With `only_ipv6`, this applies only to AAAA queries."""
 
     only_ipv6: bool = False
     addresses: Sequence[str] = ()
@@ -41,11 +41,11 @@ class Silent:
 
 Answer = Records | Missing | Broken | Silent
 Zone = Callable[[str, int], Answer]
-"""From a name and how often it was asked for before (per family) to the answer."""
+"""Maps a hostname and the number of earlier queries for it (per family) to the response."""
 
 
 class ScriptedDns:
-    """A listening name server; use it as a context manager. `asked` counts questions by name and type."""
+    """A DNS server. Use it as a context manager. `queries` counts the queries by hostname and type."""
 
     def __init__(self, zone: Zone) -> None:
         self._zone = zone

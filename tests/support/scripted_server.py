@@ -1,7 +1,7 @@
-"""A server on loopback that does, per connection, exactly what a test says: on the level of bytes, over TCP or TLS.
+"""A loopback TCP or TLS server whose behavior a test scripts byte by byte.
 
-A script is a function of one `Peer`, run in a thread of its own per connection; what it does wrong fails the test at
-the end. Everything a peer waits for has a deadline, but a connection may idle between requests until the server ends.
+A script is a function that takes a `Peer`. It runs in its own thread for each connection, and its exceptions fail the
+test on exit. Every wait has a timeout, but a connection may idle between requests until the server stops.
 """
 
 import asyncio
@@ -22,14 +22,14 @@ DEADLINE_SECONDS = 30.0
 
 @dataclass(frozen=True, slots=True)
 class Received:
-    """One request as it arrived: the request line, the headers in order with names as sent, and the body."""
+    """A raw request. Headers keep their order and case."""
 
     line: str
     headers: tuple[tuple[str, str], ...]
     body: bytes
 
     def values(self, name: str) -> list[str]:
-        """All values of the header, whatever its case."""
+        """Return all values of a header, ignoring the name's case."""
         return [value for key, value in self.headers if key.lower() == name.lower()]
 
 
@@ -43,7 +43,10 @@ class Peer:
         self._unread = b""
 
     def read_head(self) -> Received | None:
-        """Read a request's head only; None if the client left. `body` is what came along with it."""
+        """Read only the request line and headers, or return None if the client disconnected.
+
+        `body` holds any bytes that arrived with them.
+        """
         while b"\r\n\r\n" not in self._unread:
             try:
                 data = self.socket.recv(65536)
@@ -60,7 +63,7 @@ class Peer:
         return Received(line, tuple((name, value.strip()) for name, _, value in pairs), self._unread)
 
     def read_request(self) -> Received | None:
-        """Read a whole request and add it to the server's; None if the client left before one."""
+        """Read and record a whole request, or return None if the client disconnected first."""
         head = self.read_head()
         if head is None:
             return None
@@ -81,17 +84,17 @@ class Peer:
         self.socket.sendall(data)
 
     def answer(self, status: int = 200, body: bytes = b"ok", *headers: bytes) -> None:
-        """Send a whole response that leaves the connection open."""
+        """Send a complete response, and keep the connection open."""
         extra = b"".join(header + b"\r\n" for header in headers)
         self.send(b"HTTP/1.1 %d Word\r\n%sContent-Length: %d\r\n\r\n%s" % (status, extra, len(body), body))
 
     def reset(self) -> None:
-        """Break the connection off with RST."""
+        """Close the connection with a TCP reset."""
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         self.socket.close()
 
     def wait_for_close(self) -> bytes:
-        """Wait until the client closes or resets; answers what it sent until then."""
+        """Wait until the client closes or resets the connection, and return the unread bytes."""
         seen = self._unread
         with contextlib.suppress(ConnectionError, ssl.SSLError):
             while data := self.socket.recv(65536):
@@ -99,7 +102,7 @@ class Peer:
         return seen
 
     def pause(self, seconds: float) -> bool:
-        """Let time pass, as part of a script's behaviour; ends early if the test ends, which it answers with True."""
+        """Sleep as part of a script. Return True early if the server is stopping."""
         return self.server.stopping.wait(seconds)
 
 
@@ -107,7 +110,7 @@ Script = Callable[[Peer], None]
 
 
 def answering(*responses: bytes) -> Script:
-    """A script that answers each request on a connection with the next of the responses, the last one from then on."""
+    """Return a script that sends the responses in order, one per request, and then repeats the last one."""
 
     def script(peer: Peer) -> None:
         count = 0
@@ -122,11 +125,10 @@ OK = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
 
 
 class ScriptedServer:
-    """A listening server; use it as a context manager.
+    """A scripted server. Use it as a context manager.
 
-    `tls` wraps each connection; `receive_buffer` is its SO_RCVBUF, set before a connection is made so that it bounds
-    the window. `requests` and `connections` say what arrived so far, `ended` how many scripts ran out, `faults` what a
-    script did not expect.
+    `tls` wraps each connection. `receive_buffer` sets SO_RCVBUF before connections are accepted, so that it limits the
+    TCP window. `errors` collects the scripts' unexpected exceptions.
     """
 
     def __init__(
@@ -164,17 +166,17 @@ class ScriptedServer:
         return f"{scheme}://{host or self.host}:{self.port}{path}"
 
     async def saw(self, condition: Callable[[], bool]) -> None:
-        """`wait_until` for a test whose loop has to go on meanwhile."""
+        """Call `wait_until` without blocking the event loop."""
         await asyncio.to_thread(self.wait_until, condition)
 
     def wait_until(self, condition: Callable[[], bool]) -> None:
-        """Wait until something that scripts report is so."""
+        """Wait until the condition is true. Raises `AssertionError` on timeout."""
         with self.changed:
             if not self.changed.wait_for(condition, DEADLINE_SECONDS):
-                raise AssertionError("what the server was to see did not happen in time")
+                raise AssertionError("timed out waiting for a condition on the scripted server")
 
     def note(self) -> None:
-        """Tell waiters to look again."""
+        """Make waiters check their conditions again."""
         with self.changed:
             self.changed.notify_all()
 
@@ -221,11 +223,11 @@ class ScriptedServer:
                 self._sockets.append(sock)
             self._script(Peer(self, sock, number))
         except (ConnectionError, ssl.SSLError):
-            pass  # the client left, as it may at any time
+            pass  # The client may disconnect at any time.
         except OSError as fault:
             if not self.stopping.is_set():
                 self.faults.append(fault)
-        except Exception as fault:  # noqa: BLE001 - it fails the test, in the test's thread
+        except Exception as fault:  # noqa: BLE001 - __exit__ re-raises it in the test's thread
             self.faults.append(fault)
         finally:
             sock.close()
@@ -236,7 +238,7 @@ class ScriptedServer:
 
 @contextlib.contextmanager
 def never_accepting() -> Iterator[str]:
-    """The url of a port where a connection is neither made nor refused."""
+    """Yield the URL of a port on which connection attempts hang."""
     listener = socket.socket()
     listener.bind(("127.0.0.1", 0))
     listener.listen(0)

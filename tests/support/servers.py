@@ -1,4 +1,4 @@
-"""Several servers by their names, each of which is asked as its superuser."""
+"""Run superuser queries on a group of named PostgreSQL servers."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ DATABASE = "postgres"
 
 
 class Servers(ABC):
-    """What those who run several have in common: `superuser_dsn` is theirs."""
+    """Base class for clusters. Subclasses implement `superuser_dsn`."""
 
     @abstractmethod
     def superuser_dsn(self, name: str, database: str = DATABASE) -> str:
-        """The address of one server alone, for its superuser."""
+        """Return the superuser DSN of one server."""
 
     async def fetch(self, name: str, sql: str, *arguments: object, database: str = DATABASE) -> list[asyncpg.Record]:
-        """Run one statement on one server as its superuser, outside of a transaction."""
+        """Run one statement on one server as the superuser, outside a transaction."""
         connection = await asyncpg.connect(self.superuser_dsn(name, database), timeout=ANSWER_SECONDS)
         try:
             return list(await connection.fetch(sql, *arguments, timeout=ANSWER_SECONDS))
@@ -27,5 +27,5 @@ class Servers(ABC):
             connection.terminate()
 
     async def value(self, name: str, sql: str, *arguments: object) -> Any:
-        """The first column of the first row."""
+        """Return the first column of the first row."""
         return (await self.fetch(name, sql, *arguments))[0][0]

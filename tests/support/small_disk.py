@@ -1,7 +1,6 @@
-"""A disk that a test can fill, and a PostgreSQL server on it.
+"""A small in-memory file system that a test can fill, and a PostgreSQL server on it.
 
-Owns a small file system in memory, and the ballast that takes all of its room. To mount it needs root's rights; who has
-not got them skips the test.
+Mounting it requires root. Other users skip the test.
 """
 
 from __future__ import annotations
@@ -23,12 +22,12 @@ from tests.support.postgres import throwaway_folder
 MEGABYTES = 400
 _CHUNK = 64 * 1024
 _SETTINGS = {"min_wal_size": "96MB", "max_wal_size": "96MB"}
-"""So much write-ahead log is kept and written over: it needs no new room, unlike tables that grow."""
+"""The server recycles this much WAL, so only growing tables need new space."""
 
 
 @dataclass(frozen=True, slots=True)
 class SmallDisk:
-    """The file system, where it is mounted."""
+    """A mounted file system."""
 
     folder: Path
 
@@ -37,20 +36,20 @@ class SmallDisk:
         return self.folder / "ballast"
 
     def fill(self) -> None:
-        """Leave no room."""
+        """Use up all free space."""
         with self._ballast.open("wb", buffering=0) as ballast, contextlib.suppress(OSError):
             while ballast.write(bytes(_CHUNK)):
                 pass
         assert shutil.disk_usage(self.folder).free < _CHUNK
 
     def empty(self) -> None:
-        """Give the room back."""
+        """Release the space that `fill` used."""
         self._ballast.unlink()
 
 
 @contextmanager
 def small_disk() -> Iterator[SmallDisk]:
-    """Such a disk; what works on it has to end before the block does. Skips the test where nothing can be mounted."""
+    """Mount a small disk, or skip the test. Stop everything that uses the disk before the block ends."""
     with throwaway_folder() as folder:
         disk = folder / "disk"
         disk.mkdir()
@@ -64,7 +63,7 @@ def small_disk() -> Iterator[SmallDisk]:
 
 @contextmanager
 def server_on(disk: SmallDisk) -> Iterator[EmbeddedServer]:
-    """A running server whose files are on that disk."""
+    """Run a server whose files are on the disk."""
     server = EmbeddedServer(disk.folder / "server", settings=_SETTINGS)
     try:
         server.start()
@@ -74,9 +73,9 @@ def server_on(disk: SmallDisk) -> Iterator[EmbeddedServer]:
 
 
 def mount(folder: Path) -> str | None:
-    """Mount an empty one there; answers why that cannot be done here, None if it is."""
+    """Mount an empty file system. Return None on success, or else the reason for the failure."""
     if os.geteuid() != 0 or shutil.which("mount") is None:
         return "only root may mount a small file system"
     command = ["mount", "-t", "tmpfs", "-o", f"size={MEGABYTES}m,mode=0711", "relay-small-disk", str(folder)]
     done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
-    return None if done.returncode == 0 else f"nothing can be mounted here: {done.stderr.strip()}"
+    return None if done.returncode == 0 else f"mount failed: {done.stderr.strip()}"

@@ -1,7 +1,7 @@
-"""The stack of ``docker-compose.yml`` as processes of this machine.
+"""Run the services of ``docker-compose.yml`` as local processes.
 
-Commands, environments, health checks and the database's script are those of the files. Only what a container has of its
-own is replaced by this machine's: names of hosts, ports, folders, and the network of the receivers by loopback.
+Commands, environments, health checks and the database's init script come from the real files. Only container-specific
+values are replaced: hostnames, ports, directories, and the receivers' network, which becomes loopback.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ PORTS = ("8080", "9091", "9099")
 
 
 def make_role(superuser_dsn: str) -> None:
-    """Make Relay's role and database by the script that the file mounts. Raises `AssertionError`."""
+    """Create Relay's role and database with the mounted init script. Raises `AssertionError`."""
     postgres = compose()["services"]["postgres"]
     (script,) = (mount["source"] for mount in postgres["volumes"] if mount["target"].endswith(".sql"))
     words = ["--no-psqlrc", "--set=ON_ERROR_STOP=1", f"--file={script}", superuser_dsn]
@@ -34,7 +34,7 @@ def make_role(superuser_dsn: str) -> None:
 
 
 def is_ready(port: int) -> bool:
-    """Whether the health check of the database is content with the server at this port."""
+    """Return whether the database's health check passes for the server on this port."""
     program, *words = compose()["services"]["postgres"]["healthcheck"]["test"][1:]
     return _run([find_programs().path(program), *words], {"PGPORT": str(port)}).returncode == 0
 
@@ -54,7 +54,7 @@ def _run(
 
 
 class Stack:
-    """The services of the compose file as processes. `postgres` is where the database is reached instead."""
+    """The Compose services as local processes. `postgres` is the DSN that replaces the database service."""
 
     def __init__(self, installation: Installation, postgres: str) -> None:
         self.installation = installation
@@ -73,11 +73,11 @@ class Stack:
         ]
 
     def file(self, name: str) -> str:
-        """What is in a file of the volume with the keys."""
+        """Return the contents of a file in the keys volume."""
         return (self.keys / name).read_text().strip()
 
     def here(self, text: str, mounts: Sequence[Mapping[str, str]] = ()) -> str:
-        """A text of the file, with this machine's names, ports and folders."""
+        """Replace container hostnames, ports and directories with local ones."""
         for mount in mounts:
             if mount["type"] == "bind" and text == mount["target"]:
                 return mount["source"]
@@ -86,7 +86,7 @@ class Stack:
         return text
 
     def environment(self, name: str) -> dict[str, str]:
-        """What the container's processes would find."""
+        """Return the environment of a service's container."""
         stage = self._stages[self.services[name]["build"]["target"]]
         said = {**stage.environment, **(self.services[name].get("environment") or {})}
         ours = {"PATH": f"{PROGRAMS}:{os.defpath}", "HOME": str(self.installation.folder)}
@@ -94,7 +94,7 @@ class Stack:
         return {key: self.here(text) for key, text in said.items()} | ours
 
     def command(self, name: str) -> list[str]:
-        """The program and its arguments."""
+        """Return a service's command line."""
         service = self.services[name]
         stage = self._stages[service["build"]["target"]]
         entrypoint = service["entrypoint"] or stage.entrypoint
@@ -102,24 +102,24 @@ class Stack:
         return [self.here(word, service.get("volumes", ())) for word in (*entrypoint, *command)]
 
     def health(self, name: str) -> list[str]:
-        """The health check's program and arguments."""
+        """Return the command line of a service's health check."""
         service = self.services[name]
         test = service.get("healthcheck", {}).get("test", [None, *self._stages[service["build"]["target"]].health])
         return [self.here(word) for word in test[1:]]
 
     def run(self, command: Sequence[str], name: str) -> subprocess.CompletedProcess[str]:
-        """Run something to its end, as in a container."""
+        """Run a command to completion in a service's environment."""
         program = str(PROGRAMS / command[0])
         return _run([program, *command[1:]], self.environment(name), str(self.installation.folder))
 
     async def complete(self, name: str) -> str:
-        """Run a service that ends; answers what it said."""
+        """Run a one-shot service, and return its output."""
         done = await asyncio.to_thread(self.run, self.command(name), name)
         assert done.returncode == 0, done.stderr
         return done.stdout + done.stderr
 
     def start(self, name: str) -> Service:
-        """Start a service that stays."""
+        """Start a long-running service."""
         program, *words = self.command(name)
         assert program == "relay"
         log = self.installation.folder / f"{name}.log"
@@ -129,7 +129,7 @@ class Stack:
         return service
 
     async def healthy(self, name: str) -> None:
-        """Return when the service's own health check is content."""
+        """Wait until the service's health check passes."""
 
         async def well() -> bool:
             return (await asyncio.to_thread(self.run, self.health(name), name)).returncode == 0

@@ -1,8 +1,8 @@
-"""A tap on the way between Relay's processes and PostgreSQL, which makes a conversation stand still at one exact place.
+"""A PostgreSQL proxy that pauses a connection at an exact point, so that a test can act there.
 
-Owns as much of the protocol (PostgreSQL 18, chapter 54) as it takes to tell which statement is about to be sent, and
-when its answer is about to be given back. What happens at such a place, a kill say, is the test's. The tap runs in a
-thread with a loop of its own, so a test may block while Relay goes on. Nothing is changed on the way.
+It knows enough of the wire protocol (PostgreSQL 18, chapter 54) to detect when a statement or its response is about to
+be forwarded. It never modifies the traffic. It has its own thread and event loop, so a test may block while Relay keeps
+running.
 """
 
 from __future__ import annotations
@@ -24,28 +24,28 @@ LOOPBACK = "127.0.0.1"
 START_SECONDS = STOP_SECONDS = 20.0
 
 _VERSION_3 = 3
-_ENCRYPTION_REQUESTS = (80877103, 80877104)  # TLS, GSSAPI; the answer is one byte, which says no
+_ENCRYPTION_REQUESTS = (80877103, 80877104)  # TLS and GSSAPI. The server declines with one byte.
 
 
 class Moment(Enum):
-    """Where a conversation stands still."""
+    """The point in a statement's round trip at which a connection pauses."""
 
     SENT = auto()
-    """The client has sent the statement; the server has not got it."""
+    """The client has sent the statement, but the server has not received it."""
 
     ANSWERED = auto()
-    """The server has carried it out and answered; the client has not heard of it."""
+    """The server has executed the statement, but the client has not received the response."""
 
     COMMITTED = auto()
-    """The server has committed the transaction of the statement and said so; the client has not heard of it."""
+    """The server has committed the statement's transaction, but the client has not received the response."""
 
 
 @dataclass(eq=False, slots=True)
 class Place:
-    """One conversation is stopped here, the first that comes by; further ones pass.
+    """Pauses the first connection that matches. Later connections pass through.
 
-    `connection` is the name that the client gives to its connection (`application_name`), `statement` a part of the
-    statement's text, and `about` a part of the message that carries its arguments.
+    `connection` is the client's `application_name`. `statement` is a substring of the SQL, and `containing` is a
+    substring of the message that carries the arguments.
     """
 
     moment: Moment
@@ -58,39 +58,39 @@ class Place:
     _is_cut: bool = False
 
     async def reached(self, within: float) -> None:
-        """Return when a conversation stands here. Raises `NotInTime`."""
+        """Wait until a connection is paused here. Raises `NotInTime`."""
         if not await asyncio.to_thread(self._reached.wait, within):
-            raise NotInTime(f"not within {within:g} s: {self.connection} is at {self.moment.name} of {self.statement}")
+            raise NotInTime(
+                f"{self.connection} did not reach {self.moment.name} of {self.statement} within {within:g} s"
+            )
 
     @property
     def is_reached(self) -> bool:
-        """Whether a conversation stands here, or has passed."""
+        """Whether a connection is or was paused here."""
         return self._reached.is_set()
 
     def pass_on(self) -> None:
-        """Let it go on. What a client that has died meanwhile had sent still reaches the server."""
+        """Resume the connection. The held statement reaches the server even if its client has died."""
         assert self._loop is not None
         self._loop.call_soon_threadsafe(self._passing.set)
 
     def cut_off(self) -> None:
-        """End the conversation here: what was held back reaches nobody."""
+        """Close the connection and drop the held data."""
         self._is_cut = True
         self.pass_on()
 
     def matches(self, connection: str, statement: bytes, message: bytes) -> bool:
-        """Whether this place is meant."""
         return connection == self.connection and self.statement.encode() in statement and self.about in message
 
     async def stop(self) -> None:
-        """Stand still here."""
         self._reached.set()
         await self._passing.wait()
         if self._is_cut:
-            raise ConnectionAbortedError("the test has cut it off")
+            raise ConnectionAbortedError("disconnected by the test")
 
 
 class Tap:
-    """The way to the server of an address; use it as a context manager."""
+    """A proxy for the server in a DSN. Use it as a context manager."""
 
     def __init__(self, dsn: str) -> None:
         self.dsn_beyond = dsn
@@ -106,7 +106,7 @@ class Tap:
 
     def __enter__(self) -> Self:
         self._thread.start()
-        assert self._running.wait(START_SECONDS), "the tap does not start"
+        assert self._running.wait(START_SECONDS), "the proxy did not start"
         return self
 
     def __exit__(
@@ -116,30 +116,30 @@ class Tap:
         assert self._ends is not None
         self._loop.call_soon_threadsafe(self._ends.set)
         self._thread.join(STOP_SECONDS)
-        assert not self._thread.is_alive(), "the tap does not end"
+        assert not self._thread.is_alive(), "the proxy did not stop"
         if self._faults and error is None:
-            raise ExceptionGroup("the tap did not understand what was said", self._faults)
+            raise ExceptionGroup("the proxy could not parse the traffic", self._faults)
 
     @property
     def dsn(self) -> str:
-        """The same database, by this way."""
+        """The DSN that reaches the same database through the proxy."""
         parts = urlsplit(self.dsn_beyond)
         user, at, _ = parts.netloc.rpartition("@")
         return urlunsplit(parts._replace(netloc=f"{user}{at}{LOOPBACK}:{self._port}", query="target_session_attrs=any"))
 
     def leads_to(self, dsn: str) -> None:
-        """Lead further connections to another server."""
+        """Send new connections to another server."""
         self.dsn_beyond = dsn
 
     def at(self, moment: Moment, *, connection: str, statement: str, about: bytes = b"") -> Place:
-        """From now on stop the first conversation that comes to this place."""
+        """Set a breakpoint for the next matching statement."""
         place = Place(moment, connection, statement, about, _loop=self._loop)
         self._ahead.append(place)
         self._places.append(place)
         return place
 
     def take(self, connection: str, statement: bytes, message: bytes) -> list[Place]:
-        """The places that a statement comes to; nobody else comes to them afterwards."""
+        """Return the breakpoints that match a statement, and disarm them."""
         found = [place for place in self._ahead if place.matches(connection, statement, message)]
         self._ahead = [place for place in self._ahead if place not in found]
         return found
@@ -169,7 +169,7 @@ class Tap:
                     await _Conversation(self, (reader, writer), (far_reader, far_writer)).go_on()
                 finally:
                     far_writer.close()
-        except Exception as fault:  # noqa: BLE001 - told to the test when the tap ends
+        except Exception as fault:  # noqa: BLE001 - __exit__ re-raises it
             self._faults.append(fault)
         finally:
             writer.close()
@@ -180,7 +180,7 @@ Ends = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
 class _Conversation:
-    """One connection. Its client sends a statement only when the last one has been answered, as Relay's driver does."""
+    """One proxied connection. The client must wait for each response before the next statement, as asyncpg does."""
 
     def __init__(self, tap: Tap, client: Ends, server: Ends) -> None:
         self._tap = tap
@@ -191,7 +191,7 @@ class _Conversation:
         self._awaited: list[Place] = []
 
     async def go_on(self) -> None:
-        """Pass on what both sides say until one of them has gone."""
+        """Forward traffic in both directions until either side disconnects."""
         await self._greet()
         sides = [asyncio.create_task(self._ask()), asyncio.create_task(self._answer())]
         try:
@@ -204,7 +204,7 @@ class _Conversation:
                     raise fault
 
     async def _greet(self) -> None:
-        """Pass the messages on that have no kind yet, up to the one that names the connection."""
+        """Forward the untyped messages up to the startup message, which names the connection."""
         while True:
             head = await self._from_client.readexactly(8)
             length, code = struct.unpack("!II", head)
@@ -258,7 +258,7 @@ class _Conversation:
 
 
 async def _message(reader: asyncio.StreamReader) -> tuple[bytes, bytes]:
-    """The kind of the next message, and all of it. Raises `IncompleteReadError` at the end."""
+    """Return the next message's type and its complete bytes. Raises `IncompleteReadError` at the end of the stream."""
     head = await reader.readexactly(5)
     (length,) = struct.unpack("!I", head[1:])
     return head[:1], head + await reader.readexactly(length - 4)

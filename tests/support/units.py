@@ -1,4 +1,4 @@
-"""What the systemd units say, read line by line."""
+"""Parse Relay's systemd units."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ CREDENTIALS = "%d"
 
 
 def unit(name: str) -> Mapping[str, Sequence[str]]:
-    """Each directive with all that it is given, whatever the section."""
+    """Return all values of each directive, ignoring sections."""
     said: defaultdict[str, list[str]] = defaultdict(list)
     for line in (FOLDER / f"{name}.service").read_text().splitlines():
         if not line.startswith(("#", "[")):
@@ -25,7 +25,7 @@ def unit(name: str) -> Mapping[str, Sequence[str]]:
 
 
 def command(name: str) -> list[str]:
-    """The arguments of the command that it starts."""
+    """Return the arguments of the unit's `ExecStart` command."""
     (line,) = unit(name)["ExecStart"]
     program, *words = line.split()
     assert program == COMMAND
@@ -33,6 +33,6 @@ def command(name: str) -> list[str]:
 
 
 def environment(name: str, credentials: Path) -> dict[str, str]:
-    """What its process finds, with the credentials in a folder."""
+    """Return the unit's environment, with `credentials` as the credentials directory."""
     pairs = (line.partition("=") for line in unit(name)["Environment"])
     return {key: value.replace(CREDENTIALS, str(credentials)) for key, _, value in pairs}

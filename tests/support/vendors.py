@@ -1,7 +1,7 @@
-"""Receivers around the vendors' own libraries, each a process; their programs are in `tests/support/receiving`.
+"""Run receivers that verify signatures with the vendors' own libraries.
 
-Owns which library speaks which signature profile, and the handle that tests hold. All processes
-end with the block that started them: their stdin is a pipe from it.
+Each receiver is a process whose code is in `tests/support/receiving`. It exits when its stdin closes, at the end of the
+block that started it.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ DOCUMENTED = (RELAY_DOCUMENTED, STANDARD_DOCUMENTED, STRIPE_DOCUMENTED, GITHUB_D
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """One delivery as a receiver saw it. `at` is its clock, header names are in lower case."""
+    """A delivery as a receiver saw it. `at` is the receiver's time. Header names are lowercase."""
 
     status: int
     why: str
@@ -67,29 +67,29 @@ class Seen:
 
 
 class Hook:
-    """One path of a receiver."""
+    """One path on a receiver."""
 
     def __init__(self, client: httpx.Client, url: str) -> None:
         self._client = client
         self.url = url
 
     def trust(self, *secrets: str, busy: int = 0) -> None:
-        """Trust these secrets alone, the one in force first, and turn away so many verified deliveries with a 503."""
+        """Replace the trusted secrets, current one first. Respond with 503 to the next `busy` verified deliveries."""
         answer = self._client.put(self.url, json={"secrets": secrets, "busy": busy})
         assert answer.status_code == 204, answer.text
 
     def seen(self) -> list[Seen]:
-        """What was delivered so far, in order."""
+        """Return the deliveries received so far, in order."""
         return [Seen(**seen) for seen in self._client.get(self.url).json()]
 
     def deliver(self, headers: Mapping[str, str], body: bytes) -> int:
-        """Deliver something by hand, with the headers of a delivery that was seen; answers the status."""
+        """Post a body with the headers of an earlier delivery, and return the status code."""
         sent = {name: value for name, value in headers.items() if name not in {"host", "content-length"}}
         return self._client.post(self.url, content=body, headers=sent).status_code
 
 
 class Vendors:
-    """The receivers that run, by library; started when first asked for."""
+    """The receivers for all libraries. Each starts on first use."""
 
     def __init__(self, stack: ExitStack, directory: Path) -> None:
         self._stack = stack
@@ -98,12 +98,12 @@ class Vendors:
         self._urls: dict[tuple[str, str], str] = {}
 
     def hook(self, library: Library, name: str) -> Hook:
-        """A path of the library's receiver. Skips the test where the tools of the library are missing."""
+        """Return a path on the library's receiver. Skips the test if the library is missing."""
         self.start([library])
         return Hook(self._client, f"{self._urls[library.registry, library.name]}/{library.profile}-{name}")
 
     def start(self, libraries: Sequence[Library]) -> None:
-        """Start what does not run yet, all at once."""
+        """Start the receivers that are not running yet, in parallel."""
         wanted = {(library.registry, library.name) for library in libraries} - self._urls.keys()
         commands = {each: self._command(*each) for each in sorted(wanted)}
         started = {each: self._stack.enter_context(_running(command)) for each, command in commands.items()}
@@ -122,7 +122,7 @@ class Vendors:
 
 @contextmanager
 def _running(command: list[str]) -> Iterator[subprocess.Popen[str]]:
-    """A process that ends when its stdin does, at the end of the block."""
+    """Run a process, and stop it on exit by closing its stdin."""
     process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
     try:
         yield process
@@ -134,7 +134,7 @@ def _running(command: list[str]) -> Iterator[subprocess.Popen[str]]:
 
 
 def _told(process: subprocess.Popen[str]) -> Mapping[str, Any]:
-    """What a process says when it listens."""
+    """Return the JSON line that a receiver prints once it is listening."""
     assert process.stdout is not None
     ready, _, _ = select([process.stdout], [], [], START_SECONDS)
     line = process.stdout.readline() if ready else ""

@@ -1,4 +1,4 @@
-"""Whether a database is right after what was done to it: the verification, as the last word of a test of the whole."""
+"""Check the database's consistency at the end of a system test."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from relay.store.journal.verify import Verifying
 
 
 async def assert_right(dsn: str) -> None:
-    """Raises `AssertionError` with what `relay verify` would name."""
+    """Raise `AssertionError` if `relay verify` would report a problem."""
     database = await Database.connect(dsn, name="relay verify", size=1)
     try:
         found = await Walk(Verifying(database), clock=time.monotonic, tell=lambda _, __: None).run()
     finally:
         await database.close()
-    assert found.ok, f"the database is not right: {found}"
+    assert found.ok, f"the database is inconsistent: {found}"

@@ -1,7 +1,7 @@
-"""HTTP/1.1 with the bytes in hand: for requests that no client library would send, and for many in one moment.
+"""A raw HTTP/1.1 client, for malformed requests and for sending many requests at once.
 
-A connection writes what it is given and parses what comes back; an answer that came before the connection was reset is
-still an answer. Every wait has a deadline.
+It writes bytes unchanged and parses the response. A response that arrived before a connection reset can still be read.
+Every wait has a timeout.
 """
 
 from __future__ import annotations
@@ -21,31 +21,30 @@ ANSWER_SECONDS = 30.0
 
 
 class Cut(ConnectionError):
-    """The connection was closed before an answer was complete."""
+    """The connection closed before the response was complete."""
 
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """A complete answer; header names are in lower case."""
+    """A complete response. Header names are lowercase."""
 
     status: int
     headers: Mapping[str, str]
     body: bytes
 
     def json(self) -> Any:
-        """The body, parsed."""
         return json.loads(self.body)
 
 
 def request(method: str, path: str, *, headers: Mapping[str, str] | None = None, body: bytes = b"") -> bytes:
-    """A well-formed request as bytes."""
+    """Return a well-formed request as bytes."""
     lines = [f"{method} {path} HTTP/1.1", "host: relay.test", f"content-length: {len(body)}"]
     lines += [f"{name}: {value}" for name, value in (headers or {}).items()]
     return "\r\n".join([*lines, "", ""]).encode("latin-1") + body
 
 
 class Wire(asyncio.Protocol):
-    """One connection; make it with `connect`, and use it as an async context manager."""
+    """One connection. Create it with `connect`, and use it as an async context manager."""
 
     def __init__(self) -> None:
         self._transport: asyncio.Transport | None = None
@@ -57,7 +56,7 @@ class Wire(asyncio.Protocol):
 
     @classmethod
     async def connect(cls, url: str, tls: ssl.SSLContext | None = None) -> Self:
-        """Connect to the host and port of a url, whatever its scheme, with TLS if that is given. Raises `OSError`."""
+        """Connect to a URL's host and port. Only `tls`, not the scheme, enables TLS. Raises `OSError`."""
         parts = urlsplit(url)
         assert parts.hostname is not None
         assert parts.port is not None
@@ -74,35 +73,35 @@ class Wire(asyncio.Protocol):
         await self.close()
 
     async def close(self) -> None:
-        """Close it; what was not sent yet is dropped."""
+        """Close the connection and drop unsent data."""
         if self._transport is not None:
             self._transport.abort()
         await self._lost.wait()
 
     async def write(self, data: bytes) -> None:
-        """Write bytes, waiting while the other side does not read. Raises `Cut` and `TimeoutError`."""
+        """Write bytes, waiting while the peer is not reading. Raises `ConnectionClosed` or `TimeoutError`."""
         assert self._transport is not None
         self._transport.write(data)
-        await asyncio.sleep(0)  # a loop that is never let run does not hear that the connection is gone
+        await asyncio.sleep(0)  # Let the event loop notice a closed connection.
         async with asyncio.timeout(ANSWER_SECONDS):
             await self._writable.wait()
         if self._lost.is_set():
-            raise Cut("the connection was closed while something was written")
+            raise Cut("the connection closed during a write")
 
     def end(self) -> None:
-        """Say that nothing more comes."""
+        """Close the sending half of the connection."""
         assert self._transport is not None
         self._transport.write_eof()
 
     async def reply(self, within: float = ANSWER_SECONDS) -> Reply:
-        """The next answer; one at a time is under way. Raises `Cut` where there is none, and `TimeoutError`."""
+        """Read the next response. Pipelining is not supported. Raises `ConnectionClosed` or `TimeoutError`."""
         answer = _Answer()
         parser = httptools.HttpResponseParser(answer)
         async with asyncio.timeout(within):
             while not answer.complete:
                 while not self._came:
                     if self._lost.is_set():
-                        raise Cut("the connection was closed before the answer was complete")
+                        raise Cut("the connection closed before the response was complete")
                     self._changed.clear()
                     await self._changed.wait()
                 parser.feed_data(bytes(self._came))
@@ -110,41 +109,36 @@ class Wire(asyncio.Protocol):
         return Reply(parser.get_status_code(), answer.headers, b"".join(answer.pieces))
 
     async def closed(self, within: float = ANSWER_SECONDS) -> None:
-        """Wait until the other side has closed the connection. Raises `TimeoutError`."""
+        """Wait until the peer closes the connection. Raises `TimeoutError`."""
         async with asyncio.timeout(within):
             await self._lost.wait()
 
     async def ask(self, data: bytes, within: float = ANSWER_SECONDS) -> Reply:
-        """Write a request and read its answer."""
+        """Write a request and read its response."""
         await self.write(data)
         return await self.reply(within)
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """asyncio's; the connection is there."""
         self._transport = cast("asyncio.Transport", transport)
 
     def connection_lost(self, _: Exception | None) -> None:
-        """asyncio's; the connection is gone, whoever closed it."""
         self._lost.set()
         self._changed.set()
         self._writable.set()
 
     def data_received(self, data: bytes) -> None:
-        """asyncio's; something came."""
         self._came += data
         self._changed.set()
 
     def pause_writing(self) -> None:
-        """asyncio's; the other side does not keep up."""
         self._writable.clear()
 
     def resume_writing(self) -> None:
-        """asyncio's; it does again."""
         self._writable.set()
 
 
 class _Answer:
-    """What the parser reports."""
+    """Collects the parser's callbacks."""
 
     def __init__(self) -> None:
         self.headers: dict[str, str] = {}

@@ -1,4 +1,4 @@
-"""A world for tests: a clock that only moves when told, and a listener that can be waited on."""
+"""Runtimes for tests, and a recorder for telemetry events."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ Kind = TypeVar("Kind")
 
 
 def real_ambient() -> Ambient:
-    """The real clocks and chance, for tests of rooms against real servers."""
+    """Return a runtime with real clocks and randomness, for tests against real servers."""
     return Ambient(
         now=lambda: datetime.now(UTC),
         monotonic=time.monotonic,
@@ -29,12 +29,12 @@ def real_ambient() -> Ambient:
 
 
 def hurried_ambient(longest_sleep):
-    """Return the real clocks, with every sleep cut to `longest_sleep`, so that periodic loops run that often."""
+    """Return the real runtime with every sleep capped at `max_sleep`, so that periodic loops run that often."""
     return replace(real_ambient(), sleep=lambda seconds: asyncio.sleep(min(seconds, longest_sleep)))
 
 
 class Ear:
-    """Hears every happening; tests wait for one with a deadline instead of sleeping."""
+    """Records telemetry events, so that tests can wait for one instead of sleeping."""
 
     def __init__(self) -> None:
         self.heard: list[Happening] = []
@@ -45,11 +45,11 @@ class Ear:
         self._changed.set()
 
     def of(self, kind: type[Kind]) -> list[Kind]:
-        """Everything of one kind that was heard so far."""
+        """Return the recorded events of one type."""
         return [each for each in self.heard if isinstance(each, kind)]
 
     async def until(self, holds: Callable[[], bool], within: float = 30.0) -> None:
-        """Return once `holds()`, looked at after each happening. Raises `TimeoutError`."""
+        """Wait until the condition is true, checking after each event. Raises `TimeoutError`."""
         async with asyncio.timeout(within):
             while not holds():
                 self._changed.clear()

@@ -1,7 +1,7 @@
-"""Lets the clock of a Relay process jump: Python reads this at its start where the folder is on its path.
+"""Shift a Relay process's wall clock. Python imports this at startup if the directory is on `PYTHONPATH`.
 
-The file that `CLOCK_OFFSET_FILE` names says by how many seconds the wall clock is off at the moment. Clocks that only
-grow go on as they are, as on a machine whose date is set.
+`CLOCK_OFFSET_FILE` names a file with the current offset in seconds. Monotonic clocks are unaffected, as when a
+machine's date is changed.
 """
 
 import os

@@ -1,7 +1,6 @@
-"""Lets a Relay process trust one authority instead of the system's: Python reads this at its start where the folder is
-on its path.
+"""Make a Relay process trust one CA instead of the system's bundle.
 
-The file that `TRUSTED_AUTHORITY` names is a certificate, as an administrator would put it into the system's bundle.
+Python imports this at startup if the directory is on `PYTHONPATH`. `TRUSTED_AUTHORITY` names the CA's certificate file.
 """
 
 import os
@@ -9,4 +8,4 @@ from pathlib import Path
 
 from relay.net import ca_bundle
 
-ca_bundle.SYSTEM_BUNDLES = (Path(os.environ["TRUSTED_AUTHORITY"]),)  # type: ignore[assignment] # one instead of all
+ca_bundle.SYSTEM_BUNDLES = (Path(os.environ["TRUSTED_AUTHORITY"]),)  # type: ignore[assignment] # one bundle replaces the whole tuple
