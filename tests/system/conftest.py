@@ -1,6 +1,6 @@
-"""What the tests of the whole share: an empty, migrated database, and an installation on it that is ended in any case.
+"""Fixtures for system tests, which run real Relay processes against a migrated database.
 
-The database belongs to an ordinary role, as the contract asks of operators, and `relay migrate` has made its shape.
+As in production, an unprivileged role owns the database, and `relay migrate` creates the schema.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ _failed = pytest.StashKey[bool]()
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Remember a failure, for the fixtures that end after it."""
+    """Record a test's failure, so that fixtures can check it during teardown."""
     report = yield
     if report.failed:
         for node in item.listchain():
@@ -46,7 +46,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
 
 
 def owners_dsn(server: Server, database: str) -> str:
-    """The address of a database for the ordinary role."""
+    """Return a database's DSN for the unprivileged role."""
     parts = urlsplit(server.dsn(database))
     place = parts.netloc.rpartition("@")[2]
     return urlunsplit(parts._replace(netloc=f"{ROLE}:{PASSWORD}@{place}"))
@@ -54,9 +54,9 @@ def owners_dsn(server: Server, database: str) -> str:
 
 @pytest.fixture(scope="session")
 def template_database(database_server: Server, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The name of a database that `relay migrate` has migrated, to be cloned.
+    """The name of a template database that `relay migrate` has migrated.
 
-    A process that runs tests of two folders has two of them, each with a name of its own.
+    The name is unique because tests/ops imports this fixture, which gives one worker two instances.
     """
     template = f"relay_system_{os.getpid()}_{next(_numbers)}"
 
@@ -77,7 +77,7 @@ def template_database(database_server: Server, tmp_path_factory: pytest.TempPath
 
 @contextmanager
 def fresh_database(server: Server, template: str) -> Iterator[str]:
-    """The address of a fresh, migrated database, for its owner; dropped at the end of the block."""
+    """Yield the owner's DSN for a fresh, migrated database, and drop the database on exit."""
     name = f"{template}_{next(_numbers)}"
     asyncio.run(server.clone(template, name, ROLE))
     try:
@@ -88,51 +88,51 @@ def fresh_database(server: Server, template: str) -> Iterator[str]:
 
 @pytest.fixture
 def database_owner_dsn(database_server: Server, template_database: str) -> Iterator[str]:
-    """The address of a fresh, migrated database of one test."""
+    """The owner's DSN for a fresh, migrated database."""
     with fresh_database(database_server, template_database) as dsn:
         yield dsn
 
 
 PATIENT = {"RELAY_READ_TIMEOUT_SECS": "30", "RELAY_TOTAL_TIMEOUT_SECS": "30", "RELAY_LEASE_SECS": "40"}
-"""A receiver of one thread that hundreds of deliveries wait for is slow, not away."""
+"""The single-threaded receiver is slow under hundreds of deliveries, which must not cause timeouts."""
 
 
 @pytest.fixture
 def installation(database_owner_dsn: str, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Installation]:
-    """An installation that nothing runs of yet."""
+    """An installation with no running services."""
     yield from ended(Installation(tmp_path, database_owner_dsn), request)
 
 
 @pytest.fixture
 def patient(installation: Installation) -> Installation:
-    """The test's installation, before anything runs of it, for claims about how often something arrives."""
+    """`installation` with long timeouts, for tests that count requests and so must avoid spurious retries."""
     installation.environment |= PATIENT
     return installation
 
 
 @pytest.fixture
 def server() -> Iterator[EmbeddedServer]:
-    """A server of this test alone, that syncs its writes as the product's does."""
+    """A dedicated PostgreSQL server with production durability settings."""
     with throwaway_server({}) as running:
         yield running
 
 
 @pytest.fixture
 def on_that_server(server: EmbeddedServer, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Installation]:
-    """An installation on that server."""
+    """An installation on the dedicated server."""
     yield from ended(Installation(tmp_path, server.dsn), request)
 
 
 @pytest.fixture
 def alone(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Installation]:
-    """An installation with a database of its own, for `relay up`."""
+    """An installation that uses the embedded database of `relay up`."""
     yield from ended(Installation(tmp_path, None), request)
 
 
 def ended(installation: Installation, request: pytest.FixtureRequest) -> Iterator[Installation]:
-    """Hand out an installation and end it. Whatever was done to it, its database must be right then.
+    """Yield an installation, and then close it and verify its database.
 
-    After a failed test, print what its processes had to say.
+    If the test failed, print the processes' log tails instead of verifying.
     """
     try:
         yield installation
@@ -141,20 +141,20 @@ def ended(installation: Installation, request: pytest.FixtureRequest) -> Iterato
             installation.close()
         finally:
             if request.node.stash.get(_failed, False):
-                print(installation.log_tails())  # noqa: T201 - pytest shows it beside the failure
+                print(installation.log_tails())  # noqa: T201 - pytest shows it with the failure
     if installation.dsn is not None and not request.node.stash.get(_failed, False):
         asyncio.run(assert_right(installation.dsn))
 
 
 QUORUM = {"RELAY_JOURNAL_QUORUM": "2"}
-"""Settings of an installation on three servers, of which each 202 waits for two."""
+"""Settings under which a 202 requires two of the three servers."""
 
 
 @pytest.fixture
 def on_three(
     cluster: Cluster, cluster_database: str, tmp_path: Path, request: pytest.FixtureRequest
 ) -> Iterator[Installation]:
-    """An installation on three servers that nothing runs of yet."""
+    """An installation on the three-server cluster, with no running services."""
     for made in ended(Installation(tmp_path, cluster.dsn(cluster_database), QUORUM), request):
         try:
             yield made
@@ -164,29 +164,28 @@ def on_three(
 
 @pytest.fixture(scope="session")
 def programs() -> Programs:
-    """Prometheus and promtool."""
     return find_programs()
 
 
 @pytest.fixture
 def receiver() -> Iterator[Receiver]:
-    """The testkit's receiver, keeping what arrives."""
+    """The testkit receiver."""
     with Receiver() as running:
         yield running
 
 
 TRANSPORTS = ("polling", "broker")
-"""The ways in which dispatchers learn of what is due."""
+"""How dispatchers find due deliveries."""
 
 
 @pytest.fixture(scope="module", params=TRANSPORTS)
 def transport(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mapping[str, str]]:
-    """Settings of an installation; whatever asks for them is claimed of each way."""
+    """Settings for each transport. A test that uses this fixture runs once for each."""
     if request.param == "polling":
         yield {}
         return
     with StreamServer(valkey(), tmp_path_factory.mktemp("broker")) as broker:
-        # what a killed process had read is announced again that soon
+        # Announce a killed process's deliveries again quickly.
         yield {"RELAY_BROKER_URL": broker.url, "RELAY_BROKER_SWEEP_SECS": "2"}
 
 
@@ -323,14 +322,14 @@ def production(request: pytest.FixtureRequest) -> Iterator[Production]:
 
 @pytest.fixture(scope="package")
 def vendors(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Vendors]:
-    """The receivers around the vendors' own libraries."""
+    """Receivers that verify signatures with the vendors' own libraries."""
     with ExitStack() as stack:
         yield Vendors(stack, tmp_path_factory.mktemp("vendors"))
 
 
 @pytest.fixture(params=[pytest.param(30, id="sample"), pytest.param(1, id="all", marks=pytest.mark.slow)])
 def payloads(request: pytest.FixtureRequest) -> list[Payload]:
-    """What GitHub sent: every 30th payload, or all of them."""
+    """Real GitHub payloads: every 30th, or all of them."""
     found = read_payloads()
     assert len(found) > 300
     return found[:: request.param]

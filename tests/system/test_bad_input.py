@@ -1,4 +1,4 @@
-"""Bad input to a running Relay: a problem document with a stable code, never a 500, and nothing of it is stored.
+"""A running Relay rejects bad input with a problem document and a stable code. It never returns 500 or stores it.
 
 No dispatcher runs, so nothing connects to the URLs in these requests. The tables are compared when the module ends.
 """
@@ -42,7 +42,7 @@ EVENTS: dict[str, EventCase] = {
     "a raw line break in a string": (JSON, b'{"type": "a.b", "s": "\n"}', ErrorCode.MALFORMED),
     "a zero byte": (JSON, b'{"type": "a.b"}\0', ErrorCode.MALFORMED),
     "broken UTF-8": (JSON, b'{"type": "a.b", "s": "\xff\xfe"}', ErrorCode.MALFORMED),
-    "half a character": (JSON, b'{"type": "a.b", "s": "\xc3"}', ErrorCode.MALFORMED),
+    "a truncated UTF-8 sequence": (JSON, b'{"type": "a.b", "s": "\xc3"}', ErrorCode.MALFORMED),
     "a surrogate in UTF-8": (JSON, b'{"type": "a.b", "s": "\xed\xa0\x80"}', ErrorCode.MALFORMED),
     "a byte order mark": (JSON, b'\xef\xbb\xbf{"type": "a.b"}', ErrorCode.MALFORMED),
     "UTF-16": (JSON, '{"type": "a.b"}'.encode("utf-16"), ErrorCode.MALFORMED),
@@ -54,7 +54,7 @@ EVENTS: dict[str, EventCase] = {
     "a type that is null": (JSON, b'{"type": null}', ErrorCode.TYPE_MISSING),
     "a type that is an object": (JSON, b'{"type": {"type": "a.b"}}', ErrorCode.TYPE_MISSING),
     "an empty type": (JSON, b'{"type": ""}', ErrorCode.TYPE_MISSING),
-    "a type inside only": (JSON, b'{"data": {"type": "a.b"}}', ErrorCode.TYPE_MISSING),
+    "a nested type only": (JSON, b'{"data": {"type": "a.b"}}', ErrorCode.TYPE_MISSING),
     "a type with a space": (JSON, b'{"type": "a b"}', ErrorCode.MALFORMED),
     "a type with an empty segment": (JSON, b'{"type": "a..b"}', ErrorCode.MALFORMED),
     "a type that is a pattern": (JSON, b'{"type": "a.*"}', ErrorCode.MALFORMED),
@@ -72,15 +72,15 @@ EVENTS: dict[str, EventCase] = {
     "no charset": ({"content-type": "application/json; charset=\xe9"}, b'{"type": "a.b"}', ErrorCode.CONTENT_TYPE),
     "packed": (JSON | {"content-encoding": "gzip"}, b'{"type": "a.b"}', ErrorCode.CONTENT_TYPE),
     "an empty key": (JSON | {"idempotency-key": '""'}, b'{"type": "a.b"}', ErrorCode.MALFORMED),
-    "a key of 256": (JSON | {"idempotency-key": "k" * 256}, b'{"type": "a.b"}', ErrorCode.MALFORMED),
+    "a key of 256 characters": (JSON | {"idempotency-key": "k" * 256}, b'{"type": "a.b"}', ErrorCode.MALFORMED),
     "a key in Latin-1": (JSON | {"idempotency-key": "caf\xe9"}, b'{"type": "a.b"}', ErrorCode.MALFORMED),
     "a key that is half quoted": (JSON | {"idempotency-key": '"k'}, b'{"type": "a.b"}', ErrorCode.MALFORMED),
-    "hops that are no number": (JSON | {"relay-hops": "many"}, b'{"type": "a.b"}', ErrorCode.MALFORMED),
-    "hops below zero": (JSON | {"relay-hops": "-1"}, b'{"type": "a.b"}', ErrorCode.MALFORMED),
+    "non-numeric hops": (JSON | {"relay-hops": "many"}, b'{"type": "a.b"}', ErrorCode.MALFORMED),
+    "negative hops": (JSON | {"relay-hops": "-1"}, b'{"type": "a.b"}', ErrorCode.MALFORMED),
     "nine hops": (JSON | {"relay-hops": "9"}, b'{"type": "a.b"}', ErrorCode.RELAY_LOOP),
-    "hops without end": (JSON | {"relay-hops": "9" * 5_000}, b'{"type": "a.b"}', ErrorCode.RELAY_LOOP),
-    "a byte too much": (JSON, b'{"type": "a.b"}'.ljust(LARGEST + 1), ErrorCode.PAYLOAD_TOO_LARGE),
-    "far too much": (JSON, b'{"type": "a.b"}'.ljust(8 * LARGEST), ErrorCode.PAYLOAD_TOO_LARGE),
+    "huge hops": (JSON | {"relay-hops": "9" * 5_000}, b'{"type": "a.b"}', ErrorCode.RELAY_LOOP),
+    "one byte too large": (JSON, b'{"type": "a.b"}'.ljust(LARGEST + 1), ErrorCode.PAYLOAD_TOO_LARGE),
+    "far too large": (JSON, b'{"type": "a.b"}'.ljust(8 * LARGEST), ErrorCode.PAYLOAD_TOO_LARGE),
 }
 
 OK_URL = "http://127.0.0.1:9/hook"
@@ -93,7 +93,7 @@ FIELDS: dict[str, object] = {
     "a url that is a number": {"url": 5},
     "a url that is null": {"url": None},
     "an unknown field": {"url": OK_URL, "colour": "red"},
-    "a misspelt field": {"url": OK_URL, "eventTypes": ["a.b"]},
+    "a misspelled field": {"url": OK_URL, "eventTypes": ["a.b"]},
     "an id": {"url": OK_URL, "id": f"ep_{NOBODY}"},
     "a tenant": {"url": OK_URL, "tenant": "acct_other"},
     "a rate of zero": {"url": OK_URL, "rate_per_second": 0},
@@ -102,10 +102,10 @@ FIELDS: dict[str, object] = {
     "a rate as text": {"url": OK_URL, "rate_per_second": "10"},
     "a rate that is true": {"url": OK_URL, "rate_per_second": True},
     "a burst of zero": {"url": OK_URL, "burst": 0},
-    "half a burst": {"url": OK_URL, "burst": 1.5},
-    "a burst without end": {"url": OK_URL, "burst": 10**18},
-    "none in flight": {"url": OK_URL, "max_in_flight": 0},
-    "too many in flight": {"url": OK_URL, "max_in_flight": 257},
+    "a fractional burst": {"url": OK_URL, "burst": 1.5},
+    "a huge burst": {"url": OK_URL, "burst": 10**18},
+    "zero max_in_flight": {"url": OK_URL, "max_in_flight": 0},
+    "max_in_flight too high": {"url": OK_URL, "max_in_flight": 257},
     "no types": {"url": OK_URL, "event_types": []},
     "types that are text": {"url": OK_URL, "event_types": "a.b"},
     "a type that is a number": {"url": OK_URL, "event_types": [5]},
@@ -115,23 +115,23 @@ FIELDS: dict[str, object] = {
     "an unknown transport": {"url": OK_URL, "transport": "ftp"},
     "an unknown ack": {"url": OK_URL, "ack": "never"},
     "an unknown signature": {"url": OK_URL, "signature": "rsa"},
-    "a header of the connection": {"url": OK_URL, "headers": {"Host": "elsewhere"}},
-    "a header of Relay's": {"url": OK_URL, "headers": {"Relay-Signature": "v1=0"}},
+    "a connection header": {"url": OK_URL, "headers": {"Host": "elsewhere"}},
+    "a reserved Relay header": {"url": OK_URL, "headers": {"Relay-Signature": "v1=0"}},
     "a header with a line break": {"url": OK_URL, "headers": {"X-A": "1\r\nX-B: 2"}},
     "a header name with a colon": {"url": OK_URL, "headers": {"X-A: 1\r\nX-B": "2"}},
     "a header that is a number": {"url": OK_URL, "headers": {"X-A": 5}},
     "headers that are an array": {"url": OK_URL, "headers": [["X-A", "1"]]},
     "a weak secret": {"url": OK_URL, "secret": "x"},
-    "a secret that is no base64": {"url": OK_URL, "signature": "standard", "secret": "whsec_!!!!"},
+    "a secret that is not base64": {"url": OK_URL, "signature": "standard", "secret": "whsec_!!!!"},
     "a secret with a zero character": {"url": OK_URL, "secret": "whsec_\0" + "a" * 40},
-    "no time": {"url": OK_URL, "timeout_seconds": 0},
-    "too much time": {"url": OK_URL, "timeout_seconds": 1e9},
+    "a zero timeout": {"url": OK_URL, "timeout_seconds": 0},
+    "a huge timeout": {"url": OK_URL, "timeout_seconds": 1e9},
     "an unknown preset": {"url": OK_URL, "retry": {"preset": "endless"}},
     "no attempts": {"url": OK_URL, "retry": {"max_attempts": 0}},
-    "an unknown part of retry": {"url": OK_URL, "retry": {"tries": 3}},
+    "an unknown retry field": {"url": OK_URL, "retry": {"tries": 3}},
     "an empty retry": {"url": OK_URL, "retry": {}},
     "an empty name": {"url": OK_URL, "name": ""},
-    "a name without end": {"url": OK_URL, "name": "n" * 5_000},
+    "a very long name": {"url": OK_URL, "name": "n" * 5_000},
     "a name with a zero character": {"url": OK_URL, "name": "a\0b"},
     "a name with a line break": {"url": OK_URL, "name": "a\nb"},
 }
@@ -143,12 +143,12 @@ BODIES: dict[str, tuple[bytes, ErrorCode]] = {
     "broken UTF-8": (b'{"url": "\xff"}', ErrorCode.MALFORMED),
     "half a surrogate pair": (b'{"url": "%b", "name": "\\ud800"}' % OK_URL.encode(), ErrorCode.MALFORMED),
     "deep nesting": (b'{"headers":' * 5_000, ErrorCode.MALFORMED),
-    "deep and whole": (b'{"retry":' * 5_000 + b"1" + b"}" * 5_000, ErrorCode.MALFORMED),
+    "deep and well-formed": (b'{"retry":' * 5_000 + b"1" + b"}" * 5_000, ErrorCode.MALFORMED),
 }
 
 URLS: dict[str, str] = {
-    "an empty one": "",
-    "no url": "not a url",
+    "empty": "",
+    "not a URL": "not a url",
     "a path": "/hook",
     "no scheme": "//localhost/hook",
     "no host": "http://",
@@ -157,13 +157,13 @@ URLS: dict[str, str] = {
     "a file": "file:///etc/passwd",
     "a user": "http://user:password@localhost/",
     "half an address": "http://[::1/",
-    "a port past the last": "http://localhost:99999/",
-    "a port that is no number": "http://localhost:http/",
+    "a port out of range": "http://localhost:99999/",
+    "a non-numeric port": "http://localhost:http/",
     "a space": "http://local host/",
     "a line break": "http://localhost/\r\nX-A: 1",
     "a zero character": "http://localhost/\0",
-    "an address past the last": "http://256.256.256.256/",
-    "a host without end": f"http://{'a' * 5_000}.example/",
+    "an address out of range": "http://256.256.256.256/",
+    "a very long host": f"http://{'a' * 5_000}.example/",
 }
 
 PRIVATE_URLS: dict[str, tuple[str, str]] = {
@@ -171,9 +171,9 @@ PRIVATE_URLS: dict[str, tuple[str, str]] = {
     "another port": ("https://localhost:22/", "port"),
     "loopback": ("https://127.0.0.1/", "loopback"),
     "loopback as a number": ("https://2130706433/", "host"),
-    "loopback in short": ("https://0x7f.1/", "host"),
+    "abbreviated loopback": ("https://0x7f.1/", "host"),
     "loopback in octal": ("https://0177.0.0.1/", "host"),
-    "loopback, version 6": ("https://[::1]/", "loopback"),
+    "IPv6 loopback": ("https://[::1]/", "loopback"),
     "loopback, mapped": ("https://[::ffff:127.0.0.1]/", "loopback"),
     "this machine": ("https://0.0.0.0/", "unspecified"),
 }
@@ -188,33 +188,33 @@ UNKNOWN: dict[str, tuple[str, str, ErrorCode]] = {
     "an endpoint to resume": ("POST", f"/v1/endpoints/ep_{NOBODY}/resume", ErrorCode.NOT_FOUND),
     "an endpoint to rotate": ("POST", f"/v1/endpoints/ep_{NOBODY}/rotate-secret", ErrorCode.NOT_FOUND),
     "an id of another kind": ("GET", f"/v1/receipts/ep_{NOBODY}", ErrorCode.NOT_FOUND),
-    "an id that is none": ("GET", "/v1/receipts/1%27%20or%201=1", ErrorCode.NOT_FOUND),
+    "an invalid id": ("GET", "/v1/receipts/1%27%20or%201=1", ErrorCode.NOT_FOUND),
     "an id with a zero byte": ("GET", "/v1/endpoints/%00", ErrorCode.NOT_FOUND),
     "an id in broken UTF-8": ("GET", "/v1/deliveries/%ff%fe", ErrorCode.NOT_FOUND),
-    "an id without end": ("GET", "/v1/receipts/" + "a" * 5_000, ErrorCode.NOT_FOUND),
+    "a very long id": ("GET", "/v1/receipts/" + "a" * 5_000, ErrorCode.NOT_FOUND),
     "a path": ("GET", "/v1/nothing", ErrorCode.NOT_FOUND),
-    "a path upwards": ("GET", "/v1/../../etc/passwd", ErrorCode.NOT_FOUND),
-    "a method of events": ("GET", "/v1/events", ErrorCode.METHOD_NOT_ALLOWED),
-    "a method of endpoints": ("PUT", "/v1/endpoints", ErrorCode.METHOD_NOT_ALLOWED),
+    "path traversal": ("GET", "/v1/../../etc/passwd", ErrorCode.NOT_FOUND),
+    "a wrong method for events": ("GET", "/v1/events", ErrorCode.METHOD_NOT_ALLOWED),
+    "a wrong method for endpoints": ("PUT", "/v1/endpoints", ErrorCode.METHOD_NOT_ALLOWED),
     "a limit of zero": ("GET", "/v1/endpoints?limit=0", ErrorCode.BAD_FILTER),
-    "a limit past the last": ("GET", "/v1/endpoints?limit=101", ErrorCode.BAD_FILTER),
-    "a limit that is no number": ("GET", "/v1/endpoints?limit=ten", ErrorCode.BAD_FILTER),
-    "a limit without end": ("GET", "/v1/endpoints?limit=" + "9" * 5_000, ErrorCode.BAD_FILTER),
+    "a limit above the maximum": ("GET", "/v1/endpoints?limit=101", ErrorCode.BAD_FILTER),
+    "a non-numeric limit": ("GET", "/v1/endpoints?limit=ten", ErrorCode.BAD_FILTER),
+    "a huge limit": ("GET", "/v1/endpoints?limit=" + "9" * 5_000, ErrorCode.BAD_FILTER),
     "a cursor": ("GET", "/v1/endpoints?cursor=abc", ErrorCode.BAD_CURSOR),
     "a filter": ("GET", "/v1/endpoints?colour=red", ErrorCode.BAD_FILTER),
 }
 
 SHOUTS: dict[str, bytes] = {
-    "no HTTP": b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\r\n\r\n",
+    "not HTTP": b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\r\n\r\n",
     "half a line": b"POST\r\n\r\n",
     "two lengths": b"POST /v1/events HTTP/1.1\r\nhost: x\r\ncontent-length: 5\r\ncontent-length: 6\r\n\r\nhello",
     "a length below zero": b"POST /v1/events HTTP/1.1\r\nhost: x\r\ncontent-length: -5\r\n\r\nhello",
-    "a length that is no number": b"POST /v1/events HTTP/1.1\r\nhost: x\r\ncontent-length: five\r\n\r\nhello",
+    "a non-numeric length": b"POST /v1/events HTTP/1.1\r\nhost: x\r\ncontent-length: five\r\n\r\nhello",
     "a length and chunks": (
         b"POST /v1/events HTTP/1.1\r\nhost: x\r\ncontent-length: 5\r\ntransfer-encoding: chunked\r\n\r\n0\r\n\r\n"
     ),
-    "chunks of no size": b"POST /v1/events HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n\r\nzz\r\nhello\r\n",
-    "a head without end": b"GET /healthz HTTP/1.1\r\n" + b"x-padding: " + b"a" * 200_000,
+    "a bad chunk size": b"POST /v1/events HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n\r\nzz\r\nhello\r\n",
+    "endless headers": b"GET /healthz HTTP/1.1\r\n" + b"x-padding: " + b"a" * 200_000,
 }
 
 
@@ -330,10 +330,10 @@ async def test_what_is_no_request_is_refused_and_the_connection_closed(gateway: 
     ],
 )
 async def test_a_body_that_never_ends_is_refused_soon_after_the_limit(gateway: Service, call: str) -> None:
-    """The answer comes while the body goes on, and then the connection is closed."""
+    """The gateway responds while the body is still being sent, and then closes the connection."""
     head = f"{call} HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ntransfer-encoding: chunked\r\n\r\n"
     chunk = b"4000\r\n" + b" " * 0x4000 + b"\r\n"
-    # a batch's limit, the 32 MiB that are read in vain, and socket buffers that Linux lets grow to 36 MiB
+    # This covers the batch limit, the 32 MiB that the gateway discards, and up to 36 MiB of socket buffers.
     most = 128 * 1024 * 1024
     async with await Wire.connect(gateway.url) as wire:
         await wire.write(head.encode())
@@ -348,7 +348,7 @@ async def test_a_body_that_never_ends_is_refused_soon_after_the_limit(gateway: S
 
         pouring = asyncio.create_task(pour())
         assert_problem(await wire.reply(), ErrorCode.PAYLOAD_TOO_LARGE)
-        assert await pouring < most, "the connection was closed under who went on"
+        assert await pouring < most, "the gateway did not close the connection"
 
 
 async def test_a_declared_length_past_the_limit_is_refused_before_the_body_comes(gateway: Service) -> None:

@@ -1,4 +1,4 @@
-"""The statement of ``docs/operations.md`` that says who waits for whom, asked while a dispatcher is held up."""
+"""Run the lock query from ``docs/operations.md`` while a dispatcher is blocked."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A fleet whose broker and whose dispatchers are lost in the middle of everything loses no delivery."""
+"""No delivery is lost when the broker or dispatchers fail under load."""
 
 from __future__ import annotations
 
@@ -37,21 +37,21 @@ QUICK = {"broker_sweep_secs": "2", "poll_secs": "0.5"}
 
 @pytest.fixture
 def broker(tmp_path: Path) -> Iterator[StreamServer]:
-    """A server of this test alone."""
+    """A dedicated broker."""
     with StreamServer(valkey(), tmp_path / "broker") as running:
         yield running
 
 
 @pytest.fixture
 def fleet(installation: Installation, broker: StreamServer) -> Installation:
-    """An installation whose dispatchers have a broker."""
+    """An installation whose dispatchers use the broker."""
     installation.environment |= {f"RELAY_{key.upper()}": value for key, value in QUICK.items()}
     installation.environment["RELAY_BROKER_URL"] = broker.url
     return installation
 
 
 async def in_mode(dispatcher: Service, mode: int) -> None:
-    """Return when a dispatcher has its deliveries through the broker (1), or polls for them (0)."""
+    """Wait until a dispatcher uses the broker (mode 1) or polls (mode 0)."""
 
     async def is_in_it() -> bool:
         return metrics(dispatcher)["relay_broker_mode"] == mode
@@ -60,7 +60,7 @@ async def in_mode(dispatcher: Service, mode: int) -> None:
 
 
 async def emptied(broker: StreamServer) -> None:
-    """Return when nothing is in the stream any more, and nothing pending for anybody."""
+    """Wait until the stream and its pending list are empty."""
 
     async def is_empty() -> bool:
         if not broker.client.exists(STREAM):
@@ -72,7 +72,7 @@ async def emptied(broker: StreamServer) -> None:
 
 
 def readiness(dispatcher: Service) -> tuple[int, str]:
-    """What a dispatcher says of its broker, beside its metrics."""
+    """Return the status code of the dispatcher's `/readyz` and its `broker` check."""
     with api(dispatcher) as client:
         answer = client.get("/readyz")
     return answer.status_code, answer.json()["checks"]["broker"]
@@ -82,7 +82,7 @@ def readiness(dispatcher: Service) -> tuple[int, str]:
 async def test_a_broker_flushed_three_times_a_dispatcher_killed_and_one_stopped_lose_nothing(
     fleet: Installation, broker: StreamServer, receiver: Receiver
 ) -> None:
-    """The first dispatcher, which is the one that announces deliveries, is also frozen beyond its lease."""
+    """The first dispatcher, which announces the deliveries, is also frozen until its lease expires."""
     gateway = fleet.gateway(workers="2")
     stalled = fleet.dispatcher(**BRIEF_LEASE)
     await in_mode(stalled, 1)
@@ -116,21 +116,21 @@ async def test_a_broker_flushed_three_times_a_dispatcher_killed_and_one_stopped_
     async def lease_is_over() -> bool:
         return time.monotonic() - stopped_at > float(BRIEF_LEASE["lease_secs"]) + 5
 
-    await eventually(lease_is_over, DEADLINE, "the stopped one has lost its lease")
+    await eventually(lease_is_over, DEADLINE, "the frozen dispatcher's lease has expired")
     kill(standing_still, signal.SIGCONT)
     await fleet.all_closed(EVENTS, DEADLINE)
     arrivals = receiver.received()
     assert_complete(arrivals, producer.accepted, events)
     await emptied(broker)
     doubles = len(arrivals) - EVENTS
-    print(f"{EVENTS / took:.0f} events/s accepted, {doubles} sent twice")  # noqa: T201 - to read
+    print(f"{EVENTS / took:.0f} events/s accepted, {doubles} sent twice")  # noqa: T201 - informational
     assert await fleet.value("select sum(attempts) from deliveries") >= len(arrivals)
-    # what came twice is on record as an attempt that its sender never saw answered
+    # Each duplicate corresponds to a recorded attempt that got no response.
     assert doubles <= await fleet.value("select count(*) from delivery_attempts where error_class is not null")
 
 
 def restart(broker: StreamServer) -> None:
-    """It comes back with nothing of what it had."""
+    """Restart the broker, which loses its data."""
     broker.kill()
     broker.start()
 
@@ -164,7 +164,7 @@ async def test_every_way_of_losing_the_stream_is_mended_without_a_restart(
     await fleet.all_closed(len(events), DEADLINE)
     arrivals = receiver.received()
     assert_complete(arrivals, producer.accepted, events)
-    assert len(arrivals) == len(events), "double-fed ids are sent once"
+    assert len(arrivals) == len(events), "a delivery that was announced twice must be sent once"
     await asyncio.gather(*(in_mode(each, 1) for each in dispatchers))
     await emptied(broker)
     for dispatcher in dispatchers:
@@ -177,7 +177,7 @@ async def test_every_way_of_losing_the_stream_is_mended_without_a_restart(
 async def test_a_broker_that_hangs_is_done_without_and_used_again_when_it_answers(
     fleet: Installation, broker: StreamServer, receiver: Receiver
 ) -> None:
-    """The connection stays open and nobody answers, in the middle of a read that waits for nothing."""
+    """The broker freezes during a blocking read, and the connection stays open."""
     gateway, dispatcher = fleet.gateway(), fleet.dispatcher()
     add_endpoint(gateway, receiver.url())
     await in_mode(dispatcher, 1)
@@ -202,7 +202,7 @@ async def test_a_broker_that_hangs_is_done_without_and_used_again_when_it_answer
 async def test_a_primary_that_is_demoted_is_done_without_and_used_again_when_it_is_promoted(
     fleet: Installation, broker: StreamServer, receiver: Receiver
 ) -> None:
-    """Failed over by hand, and the url still names it: it answers what it holds, and the log has one line of each."""
+    """After a manual failover the URL still points to the old primary. Each mode change is logged once."""
     gateway, dispatcher = fleet.gateway(), fleet.dispatcher()
     add_endpoint(gateway, receiver.url())
     await in_mode(dispatcher, 1)

@@ -1,4 +1,4 @@
-"""Chats as a person sets them up: the commands, with the testkit receiver playing both services."""
+"""Set up and use chat endpoints through the CLI. The testkit receiver stands in for Telegram and Discord."""
 
 from __future__ import annotations
 
@@ -31,21 +31,21 @@ PINGS = {"title": "@everyone", "body": "@here <@&123456789012345678> <@123456789
 
 @dataclass(frozen=True, slots=True)
 class Desk:
-    """A running Relay and the commands of a person who sits at it."""
+    """A running Relay, with helpers for its CLI, its API and the fake chat platforms."""
 
     installation: Installation
     up: Service
     receiver: str
 
     def relay(self, *words: str) -> Any:
-        """Run a command that must succeed; answers its JSON. No token is in what it prints."""
+        """Run a command that must succeed without printing a token to stderr, and return its JSON."""
         done = self.installation.run(*words, "--json")
         assert done.returncode == 0, done.stderr
         assert not [token for token in TOKENS if token in done.stderr]
         return json.loads(done.stdout)
 
     def add(self, url: str, token: str, *words: str) -> Any:
-        """Add a chat endpoint; its token comes from a file."""
+        """Add a chat endpoint with the CLI, passing the token in a file."""
         return self.relay("endpoints", "add", url, "--secret-file", str(self.keep(token)), *words)
 
     def call(self, method, path, body=None):
@@ -62,31 +62,30 @@ class Desk:
         return post(self.up, json.dumps(payload).encode(), relay_event_type=event_type).raise_for_status().json()
 
     def keep(self, token: str) -> Path:
-        """A file with a token, as an editor leaves it."""
+        """Write a token to a file with a trailing newline, as an editor would."""
         file = self.installation.folder / "token.txt"
         file.write_text(f"{token}\n")
         return file
 
     def page(self, url: str) -> str:
-        """What stands there."""
         return httpx.get(url, trust_env=False, verify=TRUSTING_NOBODY, timeout=WITHIN).text
 
     def said(self, path: str) -> list[Any]:
-        """The messages that stand at the receiver."""
+        """Return the messages that a fake chat has received."""
         data: list[Any] = httpx.get(
             f"{self.receiver}{path}", trust_env=False, verify=TRUSTING_NOBODY, timeout=WITHIN
         ).json()["data"]
         return data
 
     def tell(self, path: str) -> None:
-        """Have a chat misbehave."""
+        """Configure a fake chat's errors or rate limit."""
         assert (
             httpx.post(f"{self.receiver}{path}", trust_env=False, verify=TRUSTING_NOBODY, timeout=WITHIN).status_code
             == 204
         )
 
     async def receipt(self, receipt: str, outcome: str) -> Any:
-        """The receipt, once it is closed so."""
+        """Wait until the receipt has this outcome, and return it."""
 
         async def there() -> Any:
             with api(self.up) as client:
@@ -136,7 +135,7 @@ async def _three(desk: Desk) -> bool:
 
 
 async def test_a_bot_whose_token_is_not_taken_waits_for_a_new_one(desk: Desk) -> None:
-    """What was dead is sent again once the endpoint is well, and until then the API says why nothing goes."""
+    """A re-driven delivery waits, with a reason in the API, until the endpoint is resumed."""
     endpoint = desk.create("telegram://-1002", f"110201543:{BOT_SECRET}", "bills", "bill.*")
     desk.tell("/telegram/-1002?error=unauthorized&times=1")
     accepted = desk.send("bill.due", {})

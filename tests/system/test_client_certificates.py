@@ -1,6 +1,6 @@
-"""Client certificates as the deployment page sets them up: its commands, OpenSSL, curl, and a gateway of two workers.
+"""Follow the deployment page's client certificate setup with OpenSSL, curl and a two-worker gateway.
 
-The cases of the handshake and of each name are in tests/app/test_client_certificates.py.
+tests/app/test_client_certificates.py covers the handshake and name matching in detail.
 """
 
 from __future__ import annotations
@@ -25,24 +25,24 @@ PAGE = ROOT / "docs" / "deployment.md"
 MARK = "<!-- run by tests/system/test_client_certificates.py -->"
 WITHIN = 60.0
 CONNECTIONS = 12
-"""So many that each of two workers has some of them."""
+"""Enough connections that both workers get some."""
 
 
 def blocks() -> list[str]:
-    """The commands of the page that are run here."""
+    """Return the page's shell blocks that this module runs."""
     pattern = re.escape(MARK) + r"\n(?:<!-- [^\n]*\n)?```sh\n(.*?)```"
     return [found[1] for found in re.finditer(pattern, PAGE.read_text(), re.DOTALL)]
 
 
 def run(command: str, folder: Path) -> str:
-    """Run commands as a person does."""
+    """Run commands in a shell, and return their stdout."""
     done = subprocess.run(["sh", "-ec", command], cwd=folder, capture_output=True, text=True, timeout=60, check=False)
     assert done.returncode == 0, done.stderr
     return done.stdout
 
 
 def curl_of(block: str, url: str) -> str:
-    """The call of the page's block, to the gateway of the test."""
+    """Return the block's curl command, pointed at the test's gateway."""
     call = block[block.index("curl ") :].replace("https://relay.example.com:8443", url)
     return f"{call.rstrip()} --silent"
 
@@ -52,7 +52,7 @@ def curl_of(block: str, url: str) -> str:
 def test_the_pages_commands_let_a_sender_in_and_a_change_ends_it_in_every_worker_on_its_open_connections(
     installation: Installation,
 ) -> None:
-    """The certificate was taken off its source while connections stay open."""
+    """Removing the certificate from its source takes effect on open connections in every worker."""
     folder = installation.folder
     making, serving, using = blocks()
     run(making, folder)
@@ -107,7 +107,7 @@ def test_the_pages_commands_let_a_sender_in_and_a_change_ends_it_in_every_worker
     async def is_told() -> bool:
         return "certificate verify failed" in gateway.log.read_text()
 
-    asyncio.run(eventually(is_told, WITHIN, "the log says why"))
+    asyncio.run(eventually(is_told, WITHIN, "the verification failure is logged"))
 
 
 @pytest.mark.parametrize("command", ["gateway", pytest.param("up", marks=pytest.mark.slow)])

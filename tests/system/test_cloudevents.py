@@ -1,7 +1,4 @@
-"""CloudEvents with the SDK of PyPI on both sides of Relay: what it emits is taken, what Relay delivers it reads back.
-
-And the trace that an event came with, as a receiver sees it on each attempt.
-"""
+"""Send and receive CloudEvents through Relay with the official Python SDK, and check trace context propagation."""
 
 from __future__ import annotations
 
@@ -40,7 +37,7 @@ EVENTS = {
     "json": CloudEvent({**ATTRIBUTES, "datacontenttype": "application/json"}, {"amount": 1.0, "text": "é\u2028"}),
     "text": CloudEvent({**ATTRIBUTES, "datacontenttype": "text/plain; charset=utf-8"}, "Grüße"),
     "bytes": CloudEvent({**ATTRIBUTES, "datacontenttype": "application/octet-stream"}, bytes(range(256))),
-    "no more than is required": CloudEvent(
+    "required attributes only": CloudEvent(
         {"type": "a", "source": "/a", "id": "1", "datacontenttype": "application/json"}, {}
     ),
 }
@@ -62,7 +59,7 @@ def new_message() -> HTTPMessage:
 
 
 def as_received(arrival: Arrival) -> CloudEvent:
-    """What the SDK makes of a delivery, by the mode that its content type names."""
+    """Parse a delivery with the SDK, in the mode that its content type indicates."""
     assert arrival.body is not None
     message = HTTPMessage(dict(arrival.headers), arrival.body)
     is_structured = (arrival.header("content-type") or "").startswith("application/cloudevents")
@@ -78,7 +75,7 @@ async def test_what_the_sdk_emits_in_both_modes_it_reads_from_the_delivery_as_it
     add_endpoint(gateway, receiver.url())
     sent: dict[str, tuple[CloudEvent, HTTPMessage]] = {}
     for number, (event, emit) in enumerate((event, emit) for event in EVENTS.values() for emit in EMITTERS.values()):
-        # the same source and id in another mode would be the same request with another body
+        # Reusing a source and id in the other mode would be an idempotency conflict.
         attributes = {**event.get_attributes(), "id": f"{event.get_id()} {number}"}
         distinct = CloudEvent(attributes, event.get_data())
         message = emit(distinct)

@@ -1,4 +1,4 @@
-"""The console of real gateways: served or not, one session for all workers, and streams that hold up no stop."""
+"""The console on real gateways: disabling it, sharing sessions between workers, and closing streams on shutdown."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _CSRF = re.compile(r'name="csrf" value="([0-9a-f]{64})"')
 
 
 def browsing(service: Service) -> httpx.Client:
-    """A browser without script, which connects anew for each request: so it meets every worker."""
+    """Return a client that opens a new connection for each request, so that it reaches every worker."""
     return httpx.Client(
         base_url=service.url,
         verify=TRUSTING_NOBODY,
@@ -32,7 +32,7 @@ def browsing(service: Service) -> httpx.Client:
 
 
 def signed_in(service: Service, key: str) -> httpx.Client:
-    """A browser that has signed in with the key."""
+    """Return a client that has signed in with the key."""
     browser = browsing(service)
     form = _CSRF.search(browser.get("/console/sign-in").text)
     assert form
@@ -73,7 +73,7 @@ async def test_a_gateway_that_stops_ends_the_streams_of_its_pages_at_once(produc
     gateway.signal(signal.SIGTERM)
     ending = asyncio.create_task(asyncio.to_thread(gateway.wait))
     async with asyncio.timeout(STOPS_WITHIN):
-        # to their end: one that is cut off raises, or lacks its last chunk
+        # Read to the end. An aborted stream raises or lacks its final chunk.
         rest = [await reader.read() for reader, _ in streams]
         assert await ending == 0
     assert all(each.endswith(b"0\r\n\r\n") for each in rest)

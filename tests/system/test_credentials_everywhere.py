@@ -1,5 +1,7 @@
-"""Credentials hold in every gateway process from one request to the next: two workers behind one socket, a new
-connection for each request."""
+"""Credential changes apply to every gateway worker from the next request on.
+
+Two workers share one socket, and each request uses a new connection.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +17,7 @@ EVENT = b'{"type":"invoice.paid"}'
 
 
 def statuses(gateway: Service, *requests: dict[str, str], body: bytes = EVENT) -> set[int]:
-    """What each of these requests is answered, each over connections of its own."""
+    """Post events with these headers over separate connections, and return the status codes."""
     found = set()
     with api(gateway) as client:
         for number in range(CONNECTIONS):

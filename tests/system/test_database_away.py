@@ -1,4 +1,4 @@
-"""The database goes away and comes back under load: everybody recovers alone, and nothing that was accepted is lost."""
+"""When the database restarts under load, every process recovers by itself and no accepted event is lost."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ async def test_a_database_that_restarts_under_load_loses_nothing_and_needs_no_he
     await producer.has_accepted(EVENTS // 5, DEADLINE)
 
     if crash:
-        kill(server.pid, signal.SIGQUIT)  # PostgreSQL's immediate end: no checkpoint, nobody is told
+        kill(server.pid, signal.SIGQUIT)  # Immediate shutdown, without a checkpoint.
     await asyncio.to_thread(server.stop)
 
     async def says_so() -> bool:
@@ -41,8 +41,8 @@ async def test_a_database_that_restarts_under_load_loses_nothing_and_needs_no_he
             answer = await asyncio.to_thread(client.get, "/readyz")
         return answer.status_code == 503 and answer.json()["checks"]["database"] != "ok"
 
-    await eventually(says_so, DEADLINE, "the gateway says that the database is away")
-    await eventually(lambda: _true(producer.refusals[503] > 0), DEADLINE, "senders are told to try again")
+    await eventually(says_so, DEADLINE, "the gateway reports the database outage")
+    await eventually(lambda: _true(producer.refusals[503] > 0), DEADLINE, "senders get a 503")
     await asyncio.to_thread(server.start)
     await posting
     await installation.all_closed(EVENTS, DEADLINE)
@@ -52,9 +52,9 @@ async def test_a_database_that_restarts_under_load_loses_nothing_and_needs_no_he
             return (await asyncio.to_thread(client.get, "/readyz")).status_code == 200
 
     await eventually(ready, DEADLINE, "the gateway is ready again")
-    assert {gateway.worker(), dispatcher.worker()} == processes, "nobody had to be restarted"
+    assert {gateway.worker(), dispatcher.worker()} == processes, "a worker was restarted"
     for service in (gateway, dispatcher):
-        assert "traceback" not in service.log.read_text().lower(), "a database that is away is no bug"
+        assert "traceback" not in service.log.read_text().lower(), "a database outage must not log a traceback"
     assert "loop_held_up" in dispatcher.log.read_text()
     assert len(producer.accepted) == EVENTS
     assert await installation.value("select count(*) from journal") == EVENTS

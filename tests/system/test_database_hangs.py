@@ -1,7 +1,7 @@
-"""The database's processes stop in their tracks, and go on later: connections stay open, and nothing is ever said.
+"""The database is frozen and later resumed. Its connections stay open but unresponsive.
 
-Every request gets a 503 while the database is still frozen, and a retry with the same key creates one event.
-The tests of the gateway check the exact timeouts with a fake clock.
+Every request gets a 503 while the database is still frozen, and a retry with the same key creates one event. The
+gateway's tests check the exact timeouts with a fake clock.
 """
 
 from __future__ import annotations
@@ -29,20 +29,20 @@ POSTS = 100
 
 @pytest.fixture
 def server() -> Iterator[EmbeddedServer]:
-    """A server of this test alone."""
+    """A dedicated PostgreSQL server."""
     with throwaway_server() as running:
         yield running
 
 
 @pytest.fixture
 def installation(server: EmbeddedServer, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Installation]:
-    """An installation on that server."""
+    """An installation on the dedicated server."""
     yield from ended(Installation(tmp_path, server.dsn), request)
 
 
 @asynccontextmanager
 async def stopped_in_its_tracks(server: EmbeddedServer) -> AsyncIterator[None]:
-    """Inside the block no process of the server does anything."""
+    """Suspend all of the server's processes inside the block."""
     stopped = [server.pid, *children(server.pid)]
     for pid in stopped:
         kill(pid, signal.SIGSTOP)
@@ -94,7 +94,7 @@ async def test_a_database_that_hangs_keeps_nobody_from_stopping_within_the_bound
         assert (await post(client, 0)).status_code == 202
         async with stopped_in_its_tracks(server):
             waiting = asyncio.create_task(post(client, 1))
-            await asyncio.sleep(0)  # it goes out first, on the connection that is there
+            await asyncio.sleep(0)  # Let this request take the existing connection first.
             assert (await client.get("/healthz")).status_code == 200
             codes = await asyncio.gather(asyncio.to_thread(gateway.stop), asyncio.to_thread(dispatcher.stop))
             assert (await waiting).status_code == 503

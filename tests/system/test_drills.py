@@ -1,8 +1,8 @@
-"""A drill for each way in which Relay may break: what rings names it, nothing else pages, and nothing is lost.
+"""One drill per failure mode: the right alert fires, nothing else pages, and no event is lost.
 
-The ways are in `tests/support/drill`, and in the table of `docs/operations.md`. Each drill breaks a real Relay under a
-real Prometheus, waits until it is told, mends it, and waits until everything that got a 202 has been acked and nothing
-rings any more.
+`tests/support/drill.py` and the table in `docs/operations.md` list the failure modes. Each drill breaks a real Relay
+under a real Prometheus, waits for the alert, and repairs the failure. It then waits until every accepted event is
+acknowledged and the alert has resolved.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ SOON_AGAIN = {"breaker_cooldown_secs": "0.5", "breaker_max_cooldown_secs": "1"}
 
 @asynccontextmanager
 async def answering(gate: Gate, acked: set[str], answer: Callable[[Visit], bool]) -> AsyncIterator[None]:
-    """Inside the block whoever comes to the gate is answered; what was acked, as the answer says, is kept."""
+    """Respond to every request inside the block. Add a delivery id to `acked` when the callback returns True."""
 
     async def answers() -> None:
         while True:
@@ -54,19 +54,17 @@ async def answering(gate: Gate, acked: set[str], answer: Callable[[Visit], bool]
 
 
 def acks(visit: Visit) -> bool:
-    """Take it."""
     visit.answer(200)
     return True
 
 
 def asks_for_a_second(visit: Visit) -> bool:
-    """Be overrun."""
     visit.answer(429, retry_after=1)
     return False
 
 
 async def queue_is_not_late(drill: Drill) -> bool:
-    """Whether this gateway finds nothing wrong but an endpoint: it is ready."""
+    """Return whether the gateway passes all readiness checks, which an endpoint's failure must not affect."""
     return await drill.readiness() == (200, dict.fromkeys(("database", "journal", "dispatcher", "queue"), "ok"))
 
 
@@ -77,7 +75,7 @@ async def test_slow_endpoint(programs: Programs, patient: Installation) -> None:
         await patient.all_answering()
         await drill.post(EVENTS)
         await drill.is_told()
-        assert await queue_is_not_late(drill), "a lane that is full is not late"
+        assert await queue_is_not_late(drill), "an endpoint at its concurrency limit must not make the queue late"
         async with answering(gate, acked, acks):
             await drill.is_over()
         assert acked == drill.all_promised()
@@ -93,7 +91,7 @@ async def test_dead_endpoint(programs: Programs, installation: Installation) -> 
             await gate.die()
             await drill.post(EVENTS)
             assert (await drill.is_told()).labels["consumer"] == "crm"
-            assert await queue_is_not_late(drill), "a lane behind a breaker is not late"
+            assert await queue_is_not_late(drill), "an open circuit breaker must not make the queue late"
             await gate.rise()
             await drill.is_over()
         assert acked == drill.all_promised()
@@ -106,7 +104,7 @@ async def test_endpoint_that_limits_us(programs: Programs, installation: Install
         async with answering(gate, acked, asks_for_a_second):
             await drill.post(EVENTS)
             await drill.is_told()
-            assert await queue_is_not_late(drill), "a lane that is held is not late"
+            assert await queue_is_not_late(drill), "Retry-After must not make the queue late"
         async with answering(gate, acked, acks):
             await drill.is_over()
         assert acked == drill.all_promised()
@@ -129,8 +127,8 @@ async def test_database_cut_for_ten_seconds(programs: Programs, installation: In
                 assert (status, checks["database"] != "ok") == (503, True)
                 return time.monotonic() > down_until
 
-            await eventually(is_long_enough, DEADLINE, f"the cut lasts for {CUT_SECONDS:g} s")
-            assert drill.producer.refusals[503] > 0, "senders were told to come again"
+            await eventually(is_long_enough, DEADLINE, f"the outage has lasted {CUT_SECONDS:g} s")
+            assert drill.producer.refusals[503] > 0, "senders got no 503"
             link.come_up()
             await posting
             await drill.is_over()
@@ -145,7 +143,7 @@ async def test_dead_dispatchers(programs: Programs, installation: Installation, 
         drill.dispatcher.kill()
         await drill.post(EVENTS)
         await drill.is_told()
-        assert len(drill.producer.accepted) == 2 * EVENTS, "a gateway needs no dispatcher to accept"
+        assert len(drill.producer.accepted) == 2 * EVENTS, "the gateway must accept events without a dispatcher"
         drill.dispatcher.start()
         await drill.is_over()
         assert_complete(receiver.received(), drill.producer.accepted, drill.events)
@@ -169,7 +167,7 @@ async def test_quorum_gone(programs: Programs, on_three: Installation, cluster: 
 
 @pytest.fixture
 def clock(installation: Installation) -> Path:
-    """A file that says by how many seconds the clocks of the installation's processes are off."""
+    """A file with the wall clock offset of the installation's processes, in seconds."""
     offset = installation.folder / "offset"
     jump_to(offset, 0)
     installation.environment |= {"PYTHONPATH": str(JUMPING), "CLOCK_OFFSET_FILE": str(offset)}
@@ -177,7 +175,7 @@ def clock(installation: Installation) -> Path:
 
 
 def jump_to(clock: Path, seconds: int) -> None:
-    """Have the clocks off by so much from now on, at one moment."""
+    """Change the clock offset atomically."""
     new = clock.with_suffix(".new")
     new.write_text(str(seconds))
     new.replace(clock)
@@ -185,7 +183,7 @@ def jump_to(clock: Path, seconds: int) -> None:
 
 @pytest.mark.parametrize("seconds", [3600, -3600])
 async def test_clock_jump(programs: Programs, installation: Installation, clock: Path, seconds: int) -> None:
-    """Of the machine of the gateway and the dispatcher, with deliveries under way; not of the database's."""
+    """The gateway's and dispatcher's clocks jump with deliveries in flight. The database's clock does not."""
     acked: set[str] = set()
     async with Gate() as gate, watching(MODES["clock_jump"], programs, installation) as drill:
         add_endpoint(drill.gateway, gate.url, name="crm")
@@ -210,7 +208,7 @@ def disk() -> Iterator[SmallDisk]:
 
 @pytest.fixture
 def on_small_disk(disk: SmallDisk, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Installation]:
-    """An installation whose database is on that disk."""
+    """An installation whose database is on the small disk."""
     with server_on(disk) as server:
         yield from ended(Installation(tmp_path, server.dsn), request)
 

@@ -1,7 +1,8 @@
-"""The example of the end-to-end note, by real processes and the command line, in seconds instead of half an hour.
+"""An end-to-end scenario with real processes and the CLI.
 
-`invoice.paid` goes to three services of which one is down: the envelope stays as it was, the two others are left alone,
-the third has a dead letter that says where and why, and after a re-drive to it alone the receipt closes, 3 of 3.
+An `invoice.paid` event goes to three endpoints, one of which is down. That delivery becomes a dead letter with its
+stage and reason. Re-driving it closes the receipt, without changing the envelope or sending to the other two endpoints
+again.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ SOON = 60.0
 
 
 class Mailer:
-    """A service that is down until it is up."""
+    """A receiver script that returns 503 until `up` is set."""
 
     def __init__(self) -> None:
         self.up = threading.Event()
@@ -40,14 +41,14 @@ class Mailer:
 
 
 def relay(installation: Installation, *words: str) -> Any:
-    """Run a command that must succeed; answers its JSON."""
+    """Run a command that must succeed, and return its JSON."""
     done = installation.run(*words)
     assert done.returncode == 0, done.stderr
     return json.loads(done.stdout)
 
 
 async def envelope(running: Running) -> tuple[object, ...]:
-    """The event as the journal has it."""
+    """Return the event's journal row."""
     (row,) = await running.fetch("select * from journal")
     return tuple(row)
 
@@ -64,19 +65,18 @@ def read_receipt(gateway: Service, receipt_id: str) -> Any:
 
 
 def owed(receipt: Any) -> dict[str, Any]:
-    """The deliveries of a receipt by their consumers."""
     return {each["consumer"]: each for each in receipt["deliveries"]}
 
 
 def story(receipt: Any) -> list[tuple[str, str, str | None]]:
-    """What happened behind the routing, in order."""
+    """Return the timeline entries that follow routing."""
     steps = [(each["boundary"], each["what"], each["consumer"]) for each in receipt["timeline"]]
     return steps[steps.index(("B3", "routed", None)) + 1 :]
 
 
 @pytest.fixture
 def mailer() -> Iterator[tuple[Mailer, ScriptedServer]]:
-    """The service that is down, and what it got."""
+    """The failing endpoint's script and server."""
     service = Mailer()
     with ScriptedServer(service) as server:
         yield service, server
@@ -96,7 +96,7 @@ async def test_an_event_for_three_of_which_one_is_down_is_proved_in_the_end(
 
     await settled(running, delivered=len(OTHERS), dead=1)
     watched = installation.run("receipt", receipt_id, "--watch", "--json")
-    assert watched.returncode == 1, "only a person can help it on"
+    assert watched.returncode == 1, "--watch must exit with 1 on a dead letter"
     receipt = json.loads(watched.stdout)
     delivery = owed(receipt)[DOWN]
     assert (receipt["state"], receipt["event_id"], receipt["outcome"]) == ("open", EVENT_ID, None)
@@ -168,7 +168,7 @@ async def test_the_receipt_tells_where_the_event_was_when(
     async def counted() -> bool:
         return metrics(dispatcher)[closed] == closed_before + 1
 
-    await eventually(counted, SOON, "the closing is counted once")
+    await eventually(counted, SOON, "the closed receipt is counted once")
     assert metrics(gateway)[redriven] == redriven_before + 1
 
 
@@ -204,7 +204,7 @@ async def test_an_ack_that_got_lost_is_asked_for_again_of_that_endpoint_alone(
     async def awaited() -> bool:
         return bool(owed(read_receipt(gateway, receipt_id))["silent"]["waiting_for"] == "ack")
 
-    await eventually(awaited, SOON, "the receipt says that it waits for an ack")
+    await eventually(awaited, SOON, "the receipt shows that it is waiting for an ack")
     await receiver.arrive(2, SOON, "/ok/silent")
     with api(gateway) as client:
         answer = client.post(f"/v1/receipts/{receipt_id}/acks", json={"consumer": "silent"})
@@ -218,5 +218,5 @@ async def test_an_ack_that_got_lost_is_asked_for_again_of_that_endpoint_alone(
 
 
 def values(server: ScriptedServer, name: str) -> tuple[str, ...]:
-    """What a header said, request by request."""
+    """Return a header's value from each request."""
     return tuple(value for request in server.requests for value in Received.values(request, name))

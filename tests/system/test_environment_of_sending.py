@@ -1,4 +1,4 @@
-"""What a dispatcher's environment brings along and must not count: proxies, credentials, authorities."""
+"""The dispatcher ignores proxies, credentials and CA settings that it inherits from its environment."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ async def test_no_proxy_and_no_netrc_of_the_environment_has_a_part_in_sending(
 
 
 async def test_no_setting_of_the_environment_turns_verification_off(undispatched: Running) -> None:
-    """The receiver's authority is named by variables that other programs heed, and by nobody that Relay asks."""
+    """Variables that other programs honor point to the receiver's CA, but Relay must not read them."""
     installation, gateway = undispatched.installation, undispatched.gateway
     with Receiver(tls=True) as secure:
         installation.environment |= {
@@ -57,9 +57,9 @@ async def test_no_setting_of_the_environment_turns_verification_off(undispatched
 
 
 async def attempted(undispatched: Running) -> list[str]:
-    """The error classes of all attempts, once there is one."""
+    """Wait for an attempt, and return the error classes of all attempts."""
 
     async def classes() -> list[str]:
         return [row[0] for row in await undispatched.fetch("select error_class from delivery_attempts")]
 
-    return await eventually(classes, WITHIN, "an attempt is on record")
+    return await eventually(classes, WITHIN, "an attempt is recorded")

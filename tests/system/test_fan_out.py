@@ -1,4 +1,4 @@
-"""One event for a thousand endpoints, its acks recorded by four dispatchers and two gateways at once."""
+"""One event fans out to a thousand endpoints. Four dispatcher and two gateway workers record the acks concurrently."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ CLOSED = 'receipts_closed_total{outcome="delivered"}'
 
 
 async def subscribe(gateway: Service, urls: list[str]) -> None:
-    """An endpoint for each url; every other one acks by a call."""
+    """Create an endpoint for each URL. Those with an `ack-later` URL use explicit acks."""
     numbered = list(enumerate(urls))
 
     async def some(start: int) -> None:
@@ -49,7 +49,7 @@ async def test_a_thousand_acks_recorded_by_several_processes_close_a_receipt_onc
     )
     assert tuple(row) == (CONSUMERS, CONSUMERS, True)
     assert metrics(gateway)[CLOSED] + metrics(dispatcher)[CLOSED] == 1
-    # what the one receiver of a thousand did not answer in time is rightly sent again; nothing else is
+    # The overloaded receiver may cause timeouts and retries, but a delivery that got a response is not sent again.
     answered = await patient.fetch(
         "select count(*) filter (where status_code is not null) from delivery_attempts where not late"
         " group by delivery_id"

@@ -1,7 +1,6 @@
-"""Four dispatchers and two gateways on one database: each claim holds as with one of each, whoever comes and goes.
+"""Relay's guarantees hold for four dispatchers and two gateways on one database, while processes come and go.
 
-What is sent is told by the receiver, what was held and by whom by the attempts on record, what was counted by each
-process's own numbers.
+The tests check the requests at the receiver, the leases in the recorded attempts, and each process's metrics.
 """
 
 from __future__ import annotations
@@ -46,15 +45,17 @@ ANSWERS_AFTER_SECONDS = 0.3
 SEED = int(os.environ.get("RELAY_FLEET_SEED", "11"))
 ROUNDS = int(os.environ.get("RELAY_FLEET_ROUNDS", "6"))
 EVENTS_PER_ROUND, BEFORE_IT_STRIKES = 80, 20
-"""`make fleet` goes on for longer, by another seed each time."""
+"""`make fleet` runs more rounds, with a different seed each time."""
 
 ROUNDING = 0.001
-"""Times of attempts are kept in 4 bytes, and the one of a lease that ran out stands a microsecond before its claim."""
+"""Tolerance in seconds. Attempt durations are 4-byte floats, and an expired lease is recorded a microsecond before its
+claim.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Fleet:
-    """Processes of one installation, and the one that stands still at present."""
+    """The gateways and dispatchers of one installation."""
 
     installation: Installation
     gateways: Sequence[Service]
@@ -65,15 +66,15 @@ class Fleet:
         return [*self.gateways, *self.dispatchers]
 
     async def is_up(self) -> None:
-        """Return when each of them says that it runs."""
+        """Wait until every service has started."""
         await asyncio.to_thread(lambda: [service.started for service in self.everybody])
 
     def producer(self) -> Producer:
-        """A sender that takes the other gateway where one does not answer."""
+        """Return a producer that fails over between the gateways."""
         return Producer([gateway.url for gateway in self.gateways])
 
     async def all_delivered(self, number: int) -> None:
-        """Return when so many receipts have closed as delivered. Raises `NotInTime`."""
+        """Wait until at least this many receipts have closed as delivered. Raises `NotInTime`."""
 
         async def are() -> bool:
             return await self.delivered() >= number
@@ -81,7 +82,7 @@ class Fleet:
         await eventually(are, DEADLINE, f"{number} receipts closed as delivered")
 
     async def delivered(self) -> int:
-        """How many receipts have closed as delivered."""
+        """Return the number of receipts that closed as delivered."""
         return int(await self.installation.value("select count(*) from receipts where outcome = 'delivered'"))
 
 
@@ -93,10 +94,10 @@ def fleet(
     tmp_path_factory: pytest.TempPathFactory,
     request: pytest.FixtureRequest,
 ) -> Iterator[Fleet]:
-    """A fleet that runs, for all tests of the module; each leaves it as whole as it was."""
+    """A running fleet that the module's tests share. Each test must leave every service running."""
     with fresh_database(database_server, template_database) as dsn:
         settings = {f"RELAY_{name.upper()}": value for name, value in BRIEF_LEASE.items()}
-        # a receiver that is late for one second opens its breaker, and no claim here is about how long that rests
+        # A one-second delay at the receiver opens the circuit breaker, so keep its cooldown short.
         settings |= {"RELAY_BREAKER_COOLDOWN_SECS": "0.5", "RELAY_BREAKER_MAX_COOLDOWN_SECS": "1"}
         installation = Installation(tmp_path_factory.mktemp("fleet"), dsn, {**settings, **transport})
         for running in ended(installation, request):
@@ -111,13 +112,13 @@ COUNTED = {
     "permanent": 'relay_delivery_attempts_total{outcome="permanent"}',
     "closed": 'receipts_closed_total{outcome="delivered"}',
     "dead": 'dlq_inflow_total{consumer="no-such-page",reason="permanent_failure"}',
-    "taken back": "relay_leases_reaped_total",
+    "reaped": "relay_leases_reaped_total",
     "lost": "relay_leases_lost_total",
 }
 
 
 async def counted(fleet: Fleet) -> dict[str, float]:
-    """What all processes have counted together."""
+    """Return each counter's sum over all processes."""
     said = await asyncio.to_thread(lambda: [metrics(service) for service in fleet.everybody])
     return {what: sum(each.get(name, 0.0) for each in said) for what, name in COUNTED.items()}
 
@@ -156,20 +157,20 @@ async def test_the_queue_is_told_by_one_dispatcher_and_by_another_when_that_one_
     await fleet.producer().post(numbered(waiting, prefix="waiting", event_type="waiting.here"), DEADLINE)
 
     async def reporter(*others: Service) -> Service | None:
-        """Whoever of these reports all that waits."""
+        """Return the service that reports the full backlog, if any."""
         told = await asyncio.to_thread(lambda: [(service, metrics(service)[WAITING]) for service in others])
-        # how deep is not claimed: the last measurement may be of a part of the posts, or of the test before
-        assert sum(depth > 0 for _, depth in told) <= 1, "no row is ever told twice"
+        # The depth may be stale, from partway through the posts or from the previous test.
+        assert sum(depth > 0 for _, depth in told) <= 1, "more than one dispatcher reports the queue depth"
         return next((service for service, depth in told if depth == waiting), None)
 
-    first = await eventually(lambda: reporter(*fleet.dispatchers), DEADLINE, "somebody reports what waits")
+    first = await eventually(lambda: reporter(*fleet.dispatchers), DEADLINE, "a dispatcher reports the backlog")
     assert first is not None
     first.kill()
     others = [service for service in fleet.dispatchers if service is not first]
-    second = await eventually(lambda: reporter(*others), DEADLINE, "somebody else reports what waits")
+    second = await eventually(lambda: reporter(*others), DEADLINE, "another dispatcher reports the backlog")
     first.start()
     await fleet.is_up()
-    assert await reporter(*fleet.dispatchers) is second, "who comes back takes nothing over"
+    assert await reporter(*fleet.dispatchers) is second, "the restarted dispatcher took over reporting"
     with api(gateway) as client:
         assert client.post(f"/v1/endpoints/{endpoint['id']}/resume").status_code == 200
     await receiver.arrive(waiting, DEADLINE)
@@ -178,7 +179,7 @@ async def test_the_queue_is_told_by_one_dispatcher_and_by_another_when_that_one_
 
 @dataclass(slots=True)
 class Fortune:
-    """What happens to whom, drawn anew from one seed; one process at the most stands still at a time."""
+    """Injects seeded random faults. At most one service is frozen at a time."""
 
     fleet: Fleet
     chance: random.Random
@@ -186,7 +187,7 @@ class Fortune:
     log: list[str] = field(default_factory=list)
 
     async def strike(self) -> None:
-        """Do something to somebody, and see to it that whoever ended starts again."""
+        """Apply a random fault to a random service, and restart the service if it exited."""
         ways = [self._end, self._kill, self._kill_worker]
         if self.standing_still is None:
             ways.append(self._stop)
@@ -197,7 +198,7 @@ class Fortune:
         await way(whom)
 
     async def let_go_on(self) -> None:
-        """Have whoever stands still go on, and return when everybody runs."""
+        """Resume the frozen service, and wait until every service is running."""
         if self.standing_still is not None:
             for pid in self.standing_still.workers().values():
                 kill(pid, signal.SIGCONT)
@@ -225,7 +226,7 @@ class Fortune:
 async def test_whoever_starts_stops_dies_or_stands_still_nothing_is_lost_and_no_lease_is_held_twice(
     fleet: Fleet, receiver: Receiver
 ) -> None:
-    """Whoever stands still does so beyond its leases, and goes on with what it still had in hand."""
+    """A frozen dispatcher stays frozen until its leases expire, and then resumes its stale work."""
     await fleet.is_up()
     fortune, producer, before = Fortune(fleet, random.Random(SEED)), fleet.producer(), await fleet.delivered()
     events = numbered(ROUNDS * EVENTS_PER_ROUND, prefix=f"struck-{SEED}", event_type="struck.twice")
@@ -237,24 +238,24 @@ async def test_whoever_starts_stops_dies_or_stands_still_nothing_is_lost_and_no_
         posting = asyncio.create_task(producer.post(events[begin : begin + EVENTS_PER_ROUND], DEADLINE))
         await producer.has_accepted(begin + BEFORE_IT_STRIKES, DEADLINE)
         await fortune.strike()
-        if fortune.standing_still in fleet.gateways:  # the other one takes all but what this one has in hand
+        if fortune.standing_still in fleet.gateways:  # The other gateway accepts all but the in-progress requests.
             await producer.has_accepted(begin + EVENTS_PER_ROUND - producer.connections, DEADLINE)
             await fortune.let_go_on()
         await posting
     await fleet.all_delivered(before + len(events))
     await fortune.let_go_on()
-    print(f"seed {SEED}: {', '.join(fortune.log)}")  # noqa: T201 - to read
+    print(f"seed {SEED}: {', '.join(fortune.log)}")  # noqa: T201 - informational
 
     assert len(producer.accepted) == len(events)
     arrivals = receiver.received()
     assert_complete(arrivals, producer.accepted, events)
-    print(f"{len(arrivals) - 2 * len(events)} of {len(arrivals)} arrivals are duplicates")  # noqa: T201 - to read
+    print(f"{len(arrivals) - 2 * len(events)} of {len(arrivals)} arrivals are duplicates")  # noqa: T201 - informational
     assert_never_there_twice_at_once(arrivals)
     await assert_no_lease_held_twice(fleet.installation)
 
 
 def assert_never_there_twice_at_once(arrivals: Sequence[Arrival]) -> None:
-    """Each delivery that came again came after its last answer had left."""
+    """Assert that each duplicate arrived after the response to the previous request was sent."""
     came = defaultdict(list)
     for arrival in arrivals:
         came[arrival.delivery_id].append(arrival.at)
@@ -263,8 +264,11 @@ def assert_never_there_twice_at_once(arrivals: Sequence[Arrival]) -> None:
 
 
 async def assert_no_lease_held_twice(installation: Installation) -> None:
-    """Each claim that counts has one record, and lasted until its attempt was over or its lease had run out; the next
-    claim of that delivery came later. A late record is of a lease that has its own already."""
+    """Assert that each counted claim has one attempt record, and that a delivery's leases never overlap.
+
+    A lease lasts until its attempt ends or it expires. Late records are excluded, because their lease already has a
+    record.
+    """
     uncounted = await installation.value(
         "select count(*) from deliveries d where attempts <> (select count(*) from delivery_attempts a"
         " where a.delivery_id = d.id and not a.late and a.outcome_class <> 'deferred')"

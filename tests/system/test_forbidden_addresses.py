@@ -1,8 +1,8 @@
-"""Addresses that must not be reached, by every way in which Relay comes to send.
+"""SSRF protection: Relay never connects to a forbidden address, whatever triggers the send.
 
-What counts is whether anybody connected: a trap listens on the loopback addresses at one port. The installation
-takes plain http and any port, so nothing but the address stands between a spelling and the trap. Every host here is
-this machine. Other hosts are tested against the pure policy.
+A trap counts connections to one port on the loopback addresses. The installation allows plain HTTP and any port, so
+only the address check protects the trap. Every host here is this machine. Other hosts are tested against the pure
+policy.
 """
 
 from __future__ import annotations
@@ -63,14 +63,14 @@ def trap() -> Iterator[Trap]:
 
 @pytest.fixture(autouse=True)
 def nobody_connects(trap: Trap) -> Iterator[None]:
-    """What every test here claims beside its own."""
+    """Assert after every test that nothing connected to the trap."""
     before = trap.connections
     yield
     assert trap.connections == before
 
 
 class Strict:
-    """A gateway and a dispatcher of production's policy, but for http and ports."""
+    """A gateway and a dispatcher with the default egress policy, except that HTTP and all ports are allowed."""
 
     def __init__(self, installation: Installation, gateway: Service, dispatcher: Service) -> None:
         self.installation = installation
@@ -78,7 +78,7 @@ class Strict:
         self.dispatcher = dispatcher
 
     async def leading_to(self, urls: list[str], event_type: str) -> list[dict[str, Any]]:
-        """Endpoints whose urls nobody would accept, as if the policy had changed since they were created."""
+        """Create endpoints with URLs that validation would reject, as if the policy had changed since."""
         made = [add_endpoint(self.gateway, HARMLESS, event_types=[event_type]) for _ in urls]
         await self.installation.fetch(
             "update endpoints e set url = w.url from unnest($1::uuid[], $2::text[]) w (id, url) where e.id = w.id",
@@ -88,17 +88,17 @@ class Strict:
         return made
 
     async def dead(self, endpoints: list[dict[str, Any]], attempts: int) -> list[Any]:
-        """The attempts at these endpoints' deliveries, once there are so many and all have died of them."""
+        """Wait until these endpoints have this many attempts and all their deliveries are dead. Return the attempts."""
         ids = [uuid_of(each["id"]) for each in endpoints]
 
         async def all_dead() -> list[Any] | None:
             rows = await self.installation.fetch(DELIVERIES, ids)
             return rows if len(rows) == attempts and {row["status"] for row in rows} == {"dead"} else None
 
-        return await eventually(all_dead, WITHIN, f"{attempts} attempts, and all dead") or []
+        return await eventually(all_dead, WITHIN, f"there are {attempts} attempts and all deliveries are dead") or []
 
     async def counted(self, refused: float) -> None:
-        """Wait until the metric has counted this many refused dead letters."""
+        """Wait until the metric has counted this many dead letters with the reason `refused`."""
 
         async def is_reached() -> bool:
             return self.refused() == refused
@@ -106,7 +106,7 @@ class Strict:
         await eventually(is_reached, WITHIN, f"{refused:g} dead letters are counted as refused")
 
     def refused(self) -> float:
-        """How many dead letters were counted as refused."""
+        """Return the metric's count of dead letters with the reason `refused`."""
         counted = metrics(self.dispatcher).items()
         return sum(value for name, value in counted if name.startswith("dlq_inflow_total{") and '"refused"' in name)
 
@@ -122,7 +122,7 @@ def strict(request: pytest.FixtureRequest) -> Iterator[Strict]:
 
 
 def test_the_trap_is_where_these_spellings_lead() -> None:
-    """Or nothing in this module would prove anything."""
+    """Without this control, the other tests could pass vacuously."""
     with Trap() as control:
         reached = ["127.0.0.1", "127.0.0.2", "127.255.255.254", "127.1", "2130706433", "0x7f.1", "0", "0.0.0.0"]
         reached += ["::1", "::ffff:127.0.0.1", "::", "localhost"] + ([own] if (own := own_address()) else [])
@@ -151,7 +151,7 @@ def test_no_spelling_is_taken_when_an_endpoint_is_changed(strict: Strict, trap: 
 async def test_no_spelling_is_dialled_by_a_first_try_a_replay_or_a_test(
     strict: Strict, trap: Trap, event_type: str, hosts: list[str]
 ) -> None:
-    """Each of them is refused on its own, with its own dead letter, and none is tried again by itself."""
+    """Each delivery becomes its own dead letter and is not retried."""
     urls = [trap.url(host) for host in hosts]
     before = strict.refused()
     endpoints = await strict.leading_to(urls, event_type)

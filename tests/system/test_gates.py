@@ -1,4 +1,4 @@
-"""The gates with real processes: four dispatchers send no more than one would, and what waits loses nothing."""
+"""Rate limits, circuit breakers and pauses hold across several real dispatchers, and lose no deliveries."""
 
 from __future__ import annotations
 
@@ -35,13 +35,14 @@ DISPATCHERS = 4
 RATE, BURST, BACKLOG = 5.0, 5, 40
 
 PROBE_SECONDS = 1.0 + 5.0
-"""What a probe has before another one may try: its timeout and the grace."""
+"""Time until another probe may start: the send timeout plus the grace period."""
 
 COOLDOWN, LONGEST_COOLDOWN = 0.3, 0.6
 COOLDOWNS = {"breaker_cooldown_secs": str(COOLDOWN), "breaker_max_cooldown_secs": str(LONGEST_COOLDOWN)}
 FIRST_FAILURES = 10 * DISPATCHERS
-"""Each begins with a window of four, and may send one at a time after the first failure, until the fifth is on
-record."""
+"""Each dispatcher starts with four requests, and sends one at a time after its first failure, until the fifth failure
+is recorded.
+"""
 
 FAR_POLL = {"poll_secs": "60"}
 BEFORE_THE_POLL_SECONDS = 50.0
@@ -49,7 +50,7 @@ BEFORE_THE_POLL_SECONDS = 50.0
 
 
 async def claims(installation: Installation | Running) -> list[tuple[str, float]]:
-    """The instants, in order, at which deliveries were claimed that were then sent or lost, and which they were."""
+    """Return the delivery id and claim time of every attempt except deferrals, ordered by time."""
     rows = await installation.fetch(
         "select delivery_id::text, extract(epoch from at - coalesce(wait_ms, 0) * interval '1 millisecond')::float8"
         " from delivery_attempts where outcome_class <> 'deferred' order by 2"
@@ -58,7 +59,7 @@ async def claims(installation: Installation | Running) -> list[tuple[str, float]
 
 
 def most_over_the_limit(instants: Sequence[float]) -> float:
-    """By how many the fullest of all intervals exceeds burst + rate * t."""
+    """Return the largest amount by which any interval exceeds burst + rate * t."""
     return max(
         count - (BURST + RATE * (last - first))
         for place, first in enumerate(instants)
@@ -67,18 +68,18 @@ def most_over_the_limit(instants: Sequence[float]) -> float:
 
 
 def slowest_way(arrivals: Sequence[tuple[str, float]], claimed: Sequence[tuple[str, float]]) -> float:
-    """The longest time from a claim to its arrival. By so much two requests can come closer together than they left."""
+    """Return the longest delay from claim to arrival, which bounds how much requests can bunch up in transit."""
     return max(at - max(left for who, left in claimed if who == delivery and left <= at) for delivery, at in arrivals)
 
 
 async def assert_within_the_limit(installation: Installation | Running, receiver: Receiver) -> None:
-    """What was claimed never exceeds the limit, and what arrives never by more than the ways' different lengths."""
+    """Assert that claims never exceed the rate limit, and that arrivals exceed it only by transit jitter."""
     claimed = await claims(installation)
-    # records keep the wait in 4 bytes: a millisecond is a hundredth of a token here
+    # Wait times are stored as 4-byte floats, so allow a hundredth of a token.
     assert most_over_the_limit([at for _, at in claimed]) <= 0.01
     arrivals = [(str(arrival.delivery_id), arrival.at) for arrival in receiver.received()]
     jitter = slowest_way(arrivals, claimed)
-    print(f"slowest way from claim to arrival: {jitter * 1000:.0f} ms")  # noqa: T201 - to read
+    print(f"longest delay from claim to arrival: {jitter * 1000:.0f} ms")  # noqa: T201 - informational
     assert most_over_the_limit([at for _, at in arrivals]) <= RATE * jitter + 0.01
 
 
@@ -116,7 +117,7 @@ async def test_two_dispatchers_share_one_rate_limit(undispatched: Running, recei
 
 
 async def assert_told_as_deferred(installation: Installation, gateway: Service) -> None:
-    """A delivery that waited for the rate says so, and that the wait was no attempt."""
+    """Assert that a rate-limited delivery shows a deferral that does not count as an attempt."""
     waited = await installation.value(
         "select delivery_id::text from delivery_attempts where outcome_class = 'deferred' order by at limit 1"
     )
@@ -148,7 +149,7 @@ async def test_a_limit_holds_while_a_dispatcher_is_killed_and_started_again(
 
 @dataclass(slots=True)
 class Doorman:
-    """An endpoint that hangs up on every request, until it `answers`. It keeps who came when (monotonic seconds)."""
+    """An endpoint that drops every request until `is_healthy` is set. Records each request's monotonic time and id."""
 
     gate: Gate
     answers: bool = False
@@ -167,7 +168,7 @@ class Doorman:
                 visit.writer.close()
 
     async def visited(self, times: int, within: float) -> None:
-        """Return when so many have come. Raises `TimeoutError`."""
+        """Wait for this many requests. Raises `TimeoutError`."""
         async with asyncio.timeout(within), self._changed:
             await self._changed.wait_for(lambda: len(self.came) >= times)
 
@@ -186,7 +187,7 @@ async def doorman() -> AsyncIterator[Doorman]:
 
 
 def probes(came: Sequence[tuple[float, str]]) -> list[tuple[float, str]]:
-    """Those that came after the first pause as long as a cooldown."""
+    """Return the requests after the first gap of at least one cooldown."""
     first = next(place for place, (a, b) in enumerate(pairwise(came), 1) if b[0] - a[0] >= COOLDOWN)
     return list(came[first:])
 
@@ -195,7 +196,7 @@ def probes(came: Sequence[tuple[float, str]]) -> list[tuple[float, str]]:
 async def test_a_thousand_deliveries_behind_an_open_breaker_cost_one_connection_per_cooldown_and_no_attempt(
     installation: Installation, transport: Mapping[str, str]
 ) -> None:
-    """The dead endpoint of many cooldowns, over four dispatchers."""
+    """An endpoint with a backlog of a thousand stays down for many cooldowns, across four dispatchers."""
     owed, windows = 1_000, 12
     installation.environment |= transport
     async with doorman() as door:
@@ -209,18 +210,20 @@ async def test_a_thousand_deliveries_behind_an_open_breaker_cost_one_connection_
         probed = probes(door.came)
         assert len(door.came) - len(probed) <= FIRST_FAILURES
         gaps = [b[0] - a[0] for a, b in pairwise(door.came[-len(probed) - 1 :])]
-        print("seconds between probes:", [round(gap, 2) for gap in gaps])  # noqa: T201 - to read
-        # a cooldown begins with the record, after the visit: the next one cannot come sooner
+        print("seconds between probes:", [round(gap, 2) for gap in gaps])  # noqa: T201 - informational
+        # A cooldown starts when the failure is recorded, after the request, so the gaps cannot be shorter.
         assert min(gaps) >= COOLDOWN
         assert min(gaps[1:]) >= LONGEST_COOLDOWN
         asked = [delivery for _, delivery in probed]
-        assert len(set(asked)) == len(asked), "another one probes each time"
+        assert len(set(asked)) == len(asked), "each probe must use a different delivery"
         gauge = f'relay_breaker_open{{consumer="{endpoint["name"]}"}}'
-        await eventually(lambda: reported(dispatchers, gauge, 1.0), DEADLINE, "the gauge tells of the open breaker")
+        await eventually(
+            lambda: reported(dispatchers, gauge, 1.0), DEADLINE, "the gauge shows the open circuit breaker"
+        )
 
         door.answers = True
         await installation.all_closed(owed, DEADLINE)
-        await eventually(lambda: reported(dispatchers, gauge, 0.0), DEADLINE, "the gauge tells of the recovery")
+        await eventually(lambda: reported(dispatchers, gauge, 0.0), DEADLINE, "the gauge shows the recovery")
     assert await installation.value("select sum(attempts) from deliveries") == len(door.came)
     assert await installation.value("select count(*) from deliveries where dead_at is not null") == 0
 
@@ -258,7 +261,7 @@ async def test_a_probe_whose_process_was_killed_is_replaced_after_its_deadline(i
         async def opened() -> bool:
             return bool(await installation.value("select trips >= 1 from endpoint_state"))
 
-        await eventually(opened, DEADLINE, "the breaker has opened")
+        await eventually(opened, DEADLINE, "the circuit breaker has opened")
         failing.cancel()
         with suppress(asyncio.CancelledError):
             await failing
@@ -271,11 +274,11 @@ async def test_a_probe_whose_process_was_killed_is_replaced_after_its_deadline(i
 
         second = await gate.visit(DEADLINE)
         waited = time.monotonic() - probed_at
-        print(f"the next probe came after {waited:.1f} s")  # noqa: T201 - to read
-        # the first one's deadline began with its claim, a little before its visit
+        print(f"the next probe came after {waited:.1f} s")  # noqa: T201 - informational
+        # The first probe's deadline started at its claim, shortly before its request arrived.
         assert waited > PROBE_SECONDS - 1.0
         assert second.delivery_id != probe.delivery_id
-        assert gate.waiting == 0, "one probe, not more"
+        assert gate.waiting == 0, "more than one probe was sent"
         second.answer(200)
         for _ in range(owed - 1):
             (await gate.visit(DEADLINE)).answer(200)
@@ -307,6 +310,6 @@ async def test_a_limit_that_is_widened_holds_from_the_next_claim_on(undispatched
     await receiver.arrive(1, DEADLINE)
     with api(gateway) as client:
         assert client.patch(f"/v1/endpoints/{endpoint['id']}", json=change).status_code == 200
-    # tokens that the old rate did not give are not there: the new one gives one each millisecond
+    # No tokens accrue retroactively, but the new rate adds one every millisecond.
     await receiver.arrive(20, BEFORE_THE_POLL_SECONDS)
     await undispatched.all_closed(20, DEADLINE)

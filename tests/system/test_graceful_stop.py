@@ -1,4 +1,4 @@
-"""SIGTERM: what is under way is finished or handed back, nothing accepted is lost, and the exit status is 0."""
+"""On SIGTERM, work in progress is finished or released, no accepted event is lost, and the exit status is 0."""
 
 from __future__ import annotations
 
@@ -39,13 +39,13 @@ async def test_a_dispatcher_that_stops_finishes_what_it_sent_and_hands_back_the_
             async with await Wire.connect(dispatcher.url) as wire:
                 return (await wire.ask(request("GET", "/healthz"))).status == 503
 
-        await eventually(drains, DEADLINE, "the dispatcher says that it drains")
+        await eventually(drains, DEADLINE, "the dispatcher reports that it is draining")
         for visit in visits[:3]:
             visit.answer(200)
         if last_responds:
             visits[3].answer(500)
         assert await ending == 0
-        assert gate.waiting == 0, "nothing new was sent while it drained"
+        assert gate.waiting == 0, "a new request was sent during the drain"
 
     states = {
         (r[0], r[1]): r[2]
@@ -72,18 +72,18 @@ async def test_a_dispatcher_that_stops_under_load_leaves_nothing_in_flight(
 
     assert await installation.value("select count(*) from deliveries where status = 'in_flight'") == 0
     arrived = len(receiver.received())
-    assert arrived < len(events), "it was stopped in the middle"
-    # each request was one recorded attempt: nothing was cut off, nothing is counted that was not sent
+    assert arrived < len(events), "the dispatcher finished before it was stopped"
+    # Each request is exactly one recorded attempt.
     assert await installation.value("select sum(attempts) from deliveries") == arrived
     assert await installation.value("select count(*) from deliveries where status = 'delivered'") == arrived
-    # a lane that was full for a while has a record of that besides
+    # Waiting for the endpoint's concurrency limit adds deferral records.
     assert (
         await installation.value("select count(*) from delivery_attempts where outcome_class <> 'deferred'") == arrived
     )
 
     dispatcher.start()
     await installation.all_closed(len(events), DEADLINE)
-    assert len(receiver.received()) == len(events), "nothing came twice"
+    assert len(receiver.received()) == len(events), "a delivery was sent twice"
 
 
 @pytest.mark.slow
@@ -99,7 +99,7 @@ async def test_a_gateway_that_stops_under_load_loses_no_event_that_it_accepted(
     posting = asyncio.create_task(producer.post(events, DEADLINE))
     await producer.has_accepted(200, DEADLINE)
     leaving.signal(signal.SIGTERM)
-    assert len(producer.accepted) < len(events) / 2, "it is stopped in the middle"
+    assert len(producer.accepted) < len(events) / 2, "the signal came too late to test anything"
     assert await asyncio.to_thread(leaving.wait) == 0
     await posting
 
@@ -123,7 +123,7 @@ async def _stop_during_a_request(gateway):
     post = request("POST", "/v1/events", headers={"content-type": "application/json"}, body=body)
     async with await Wire.connect(gateway.url) as wire:
         await wire.write(post[:-5])
-        # the worker has read that when it has answered what another connection asked later
+        # Once a later connection gets a response, the worker has read the partial request.
         async with await Wire.connect(gateway.url) as other:
             assert (await other.ask(request("GET", "/healthz"))).status == 200
 
@@ -137,7 +137,7 @@ async def _stop_during_a_request(gateway):
             except ConnectionRefusedError:
                 return True
 
-        await eventually(drains, DEADLINE, "the gateway lets nobody in")
+        await eventually(drains, DEADLINE, "the gateway has stopped listening")
         await wire.write(post[-5:])
         reply = await wire.reply()
         assert reply.status == 202, reply.body
@@ -154,7 +154,7 @@ async def _told_to_stop(gateway: Service) -> float:
     """Send SIGTERM, and return the time at which readiness reported it."""
     assert gateway.started
     gateway.signal(signal.SIGTERM)
-    await eventually(lambda: _says_that_it_stops(gateway), DEADLINE, "readiness says no")
+    await eventually(lambda: _says_that_it_stops(gateway), DEADLINE, "readiness reports the shutdown")
     return asyncio.get_running_loop().time()
 
 
@@ -170,7 +170,7 @@ async def test_a_gateway_that_delays_its_stop_says_not_ready_and_takes_events_un
     async def is_another_signal() -> bool:
         return asyncio.get_running_loop().time() > told + SAME_SECONDS
 
-    await eventually(is_another_signal, DEADLINE, "a signal is no longer the same one")
+    await eventually(is_another_signal, DEADLINE, "another signal counts as a second one")
     await _stop_during_a_request(gateway)
     assert gateway.log.read_text().count('"process_stopped"') == workers
     assert await installation.value("select count(*) from journal") == 20 + 1

@@ -1,5 +1,6 @@
-"""What real processes say of themselves while nobody takes what is due, while an endpoint holds it up, and while the
-database is away. What each check says is claimed by the tests of the API, what is said in a drain by those of the stop.
+"""Health checks of real processes with a stalled dispatcher, a blocked endpoint, or a database outage.
+
+The API tests cover the individual checks, and the shutdown tests cover draining.
 """
 
 from __future__ import annotations
@@ -66,7 +67,7 @@ async def test_what_an_endpoint_holds_up_is_never_late(installation: Installatio
         async def is_held() -> bool:
             return bool(await installation.value("select count(*) from endpoint_state where held_until > now()"))
 
-        await eventually(is_held, DEADLINE, "the lane is held")
+        await eventually(is_held, DEADLINE, "the endpoint is blocked by Retry-After")
         await installation.fetch("update deliveries set due_at = now() - interval '1 hour'")
         await eventually(lambda: is_ready(gateway), DEADLINE, "the gateway is ready")
 
@@ -84,7 +85,7 @@ async def test_a_dispatcher_lives_and_shows_its_numbers_whatever_becomes_of_its_
         async def is_held_up() -> bool:
             return '"loop_held_up"' in dispatcher.log_tail()
 
-        await eventually(is_held_up, DEADLINE, "the dispatcher misses its database")
+        await eventually(is_held_up, DEADLINE, "the dispatcher notices the database outage")
         async with await Wire.connect(dispatcher.url) as wire:
             alive, numbers = await wire.ask(request("GET", "/healthz")), await wire.ask(request("GET", "/metrics"))
         assert (alive.status, alive.json()) == (200, {"status": "ok"})

@@ -39,7 +39,7 @@ async def test_a_fresh_event_is_at_its_endpoint_at_once_although_all_was_quiet(
 async def test_an_event_whose_wake_up_was_lost_is_delivered_by_the_poll(
     installation: Installation, receiver: Receiver, transport: Mapping[str, str]
 ) -> None:
-    """One event, stored by somebody who then dies without a word, and no later traffic."""
+    """The event is stored without a wake-up, as if its gateway had crashed, and no traffic follows."""
     installation.environment |= transport
     gateway = installation.gateway()
     installation.dispatcher(poll_secs="0.5")

@@ -1,6 +1,6 @@
-"""Claims about what the Dockerfile's builder makes: its steps are run in a folder, in the place of an image's layers.
+"""Run the Dockerfile's builder steps in a local directory, and check the result.
 
-It is what `pip install .` gives as well: the wheel, in an environment of its own, with the locked dependencies.
+This also covers `pip install .`: the wheel in its own environment, with the locked dependencies.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ def _run(*words: str | Path, environment: Mapping[str, str], folder: Path) -> su
 
 
 def _copy(words: list[str], folder: Path, made: Path) -> None:
-    """What `COPY` does, of what .dockerignore lets through."""
+    """Emulate `COPY`, and assert that .dockerignore allows each source."""
     *sources, target = words
     let_through = (ROOT / ".dockerignore").read_text().split()
     for source in sources:
@@ -51,7 +51,7 @@ def _copy(words: list[str], folder: Path, made: Path) -> None:
 
 
 def _build(stage: Stage, folder: Path) -> Path:
-    """Take the builder's steps; answers the folder that they make for /opt/relay."""
+    """Run the builder's steps, and return the directory that stands in for /opt/relay."""
     made, source, system = folder / "made", folder / "src", folder / "system"
     wheels = downloaded("wheels")
     source.mkdir()
@@ -70,7 +70,7 @@ def _build(stage: Stage, folder: Path) -> Path:
 
 @pytest.fixture(scope="module")
 def built(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """What the runtime images copy from the builder."""
+    """The directory that the runtime images copy from the builder."""
     return _build(dockerfile()["builder"], tmp_path_factory.mktemp("image"))
 
 

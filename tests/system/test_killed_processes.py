@@ -1,4 +1,4 @@
-"""kill -9 at every point that matters: nothing that got a 202 is missing, and what comes twice says so by its id."""
+"""SIGKILL at each critical point loses no accepted event, and duplicates keep their delivery id."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ async def test_a_dispatcher_killed_in_the_middle_of_a_thousand_deliveries_loses_
 ) -> None:
     gateway = installation.gateway()
     dispatcher = installation.dispatcher(**BRIEF_LEASE)
-    # whenever it is killed, much is under way: each answer takes long, and there are many places
+    # Slow responses and high concurrency ensure that many deliveries are in flight at the kill.
     add_endpoint(gateway, receiver.url("/slow?ms=300"), max_in_flight=128)
     events = numbered(EVENTS)
     producer = Producer([gateway.url])
@@ -53,7 +53,7 @@ async def test_a_dispatcher_killed_in_the_middle_of_a_thousand_deliveries_loses_
     arrivals = receiver.received()
     assert_complete(arrivals, producer.accepted, events)
     assert len(producer.accepted) == EVENTS
-    assert len(arrivals) > EVENTS, "what was under way when the dispatcher died was sent again"
+    assert len(arrivals) > EVENTS, "the in-flight deliveries were not sent again"
     assert await nothing_in_flight(installation)
     assert await installation.value("select sum(attempts) from deliveries") >= len(arrivals)
 
@@ -79,26 +79,25 @@ async def test_gateways_killed_in_the_middle_of_posting_lose_nothing_that_was_ac
     await posting
 
     assert len(producer.accepted) == count
-    assert producer.unanswered > 0, "the kills met requests"
+    assert producer.unanswered > 0, "no kill interrupted a request"
     assert await installation.value("select count(*) from journal") == count
     await installation.all_closed(count, DEADLINE)
     assert_complete(receiver.received(), producer.accepted, events)
     numbers = [row[0] for row in await installation.fetch("select number from journal order by number")]
-    assert numbers == list(range(1, count + 1)), "positions have no gap"
+    assert numbers == list(range(1, count + 1)), "journal positions have a gap"
 
 
 @pytest.mark.usefixtures("patient")
 async def test_what_a_dead_dispatcher_held_is_sent_by_another_without_any_new_traffic(
     installation: Installation,
 ) -> None:
-    """The receiver has each body in whole and has not answered when the sender dies; the other one
-    is there, has nothing to do, and is told nothing."""
+    """A dispatcher dies while waiting for responses. The other one is idle and gets no wake-up."""
     held = 10
     async with Gate() as gate:
         gateway = installation.gateway()
         doomed, heir = installation.dispatcher(), installation.dispatcher()
         idle = heir.worker()
-        kill(idle, signal.SIGSTOP)  # else it would take some of them itself
+        kill(idle, signal.SIGSTOP)  # Otherwise it would claim some deliveries itself.
         for number in range(held):
             add_endpoint(gateway, gate.url, name=f"consumer-{number}")
         await Producer([gateway.url]).post(numbered(1), DEADLINE)
@@ -119,7 +118,7 @@ async def test_what_a_dead_dispatcher_held_is_sent_by_another_without_any_new_tr
     async def none_expired() -> bool:
         return metrics(heir)["relay_leases_expired"] == 0
 
-    await eventually(none_expired, DEADLINE, "no lease has run out that nobody took back")
+    await eventually(none_expired, DEADLINE, "all expired leases are reaped")
     assert await installation.value("select bool_and(attempts = 2) from deliveries")
     assert metrics(heir)["relay_leases_reaped_total"] == held
     tried = await installation.fetch(
@@ -133,7 +132,7 @@ async def test_what_a_dead_dispatcher_held_is_sent_by_another_without_any_new_tr
 async def test_a_dispatcher_killed_between_the_answer_and_its_record_sends_again_under_the_same_id(
     installation: Installation,
 ) -> None:
-    """The 200 is there, its record is not yet committed."""
+    """The dispatcher dies after it gets a 200 but before it commits the outcome."""
     async with Gate() as gate:
         gateway = installation.gateway()
         dispatcher = installation.dispatcher()
@@ -151,9 +150,9 @@ async def test_a_dispatcher_killed_between_the_answer_and_its_record_sends_again
             waiting = "select pid from pg_stat_activity where wait_event_type = 'Lock' and query like $1"
             return await installation.fetch(waiting, "%record_outcomes%")
 
-        (session,) = await eventually(record_waits, DEADLINE, "the record waits for the row")
+        (session,) = await eventually(record_waits, DEADLINE, "the outcome write is blocked on the row lock")
         kill(dispatcher.worker(), signal.SIGKILL)
-        # a statement that the server has already would be carried out although its sender is dead
+        # The server would finish the pending statement even though its client is dead.
         assert await installation.value("select pg_terminate_backend($1, 10000)", session["pid"])
         await holding.rollback()
         await holder.close()

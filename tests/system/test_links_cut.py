@@ -1,5 +1,7 @@
-"""The way to the database is cut under load, with a reset or without a word: every process goes on by itself,
-each sender is answered meanwhile, and nothing that was accepted is lost."""
+"""Database connections are reset or blackholed under load.
+
+Senders get a 503 during the outage, every process recovers by itself, and no accepted event is lost.
+"""
 
 from __future__ import annotations
 
@@ -51,18 +53,18 @@ async def test_processes_whose_links_are_cut_under_load_go_on_by_themselves_and_
         came_up = time.time()
         await posting
         await installation.all_closed(EVENTS, DEADLINE)
-        await eventually(lambda: have_gone_round(dispatchers, came_up), DEADLINE, "each loop has gone on")
-        assert [service.worker() for service in everybody] == workers, "nobody had to be restarted"
+        await eventually(lambda: have_gone_round(dispatchers, came_up), DEADLINE, "every loop has resumed")
+        assert [service.worker() for service in everybody] == workers, "a worker was restarted"
         await asyncio.to_thread(installation.close)
 
     assert_complete(receiver.received(), producer.accepted, events)
     assert len(producer.accepted) == EVENTS
     for service in everybody:
-        assert "traceback" not in service.log.read_text().lower(), "a link that is cut is no bug"
+        assert "traceback" not in service.log.read_text().lower(), "a lost connection must not log a traceback"
 
 
 async def have_gone_round(dispatchers: list[Service], since: float) -> bool:
-    """Whether each loop of each has succeeded since an instant."""
+    """Return whether every loop of every dispatcher has succeeded since this time."""
     said = await asyncio.to_thread(lambda: [metrics(each) for each in dispatchers])
     return all(
         each[f'relay_loop_last_success_timestamp_seconds{{loop="{loop}"}}'] > since for each in said for loop in LOOPS

@@ -1,4 +1,4 @@
-"""The load balancer of ``docs/deployment.md`` before two real gateways, which are restarted one after the other."""
+"""Rolling restarts of two gateways behind the load balancer from ``docs/deployment.md``."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ frontend watched
     monitor-uri /both
     monitor fail if {{ nbsrv(gateways) lt 2 }}
 """
-"""Says whether both gateways are found well."""
+"""A frontend that reports whether both gateways are healthy."""
 
 
 def test_haproxy_takes_the_settings_of_the_page_without_a_warning(haproxy: HAProxy, tmp_path: Path) -> None:
@@ -32,8 +32,10 @@ def test_haproxy_takes_the_settings_of_the_page_without_a_warning(haproxy: HAPro
 async def test_senders_with_keys_see_nothing_of_gateways_that_are_restarted_in_turn(
     installation: Installation, haproxy: HAProxy, tmp_path: Path
 ) -> None:
-    """What crosses the end of a kept connection ends without an answer, and HAProxy repeats it under its key. What was
-    reset it would not repeat."""
+    """A request that races with the close of a keep-alive connection gets an empty response, which HAProxy retries.
+
+    HAProxy would not retry after a connection reset.
+    """
     statuses = await _restarted_in_turn(installation, haproxy, tmp_path, SETTINGS)
     assert set(statuses) == {202}
     assert await installation.value("select count(*) from receipts") == len(statuses)
@@ -53,7 +55,7 @@ async def test_where_gateways_delay_their_stop_nothing_has_to_be_repeated(
 
 
 async def _restarted_in_turn(installation: Installation, haproxy: HAProxy, folder: Path, settings: str) -> list[int]:
-    """Restart two gateways in turn behind HAProxy, while senders post; answers the statuses that they got."""
+    """Restart two gateways in turn while senders post through HAProxy, and return all status codes."""
     gateways = [installation.gateway(), installation.gateway()]
     port, watch = free_port(), free_port()
     settings = settings.replace("bind :8000", f"bind {LOOPBACK}:{port}")
@@ -64,15 +66,15 @@ async def _restarted_in_turn(installation: Installation, haproxy: HAProxy, folde
     url, both = f"http://{LOOPBACK}:{port}", f"http://{LOOPBACK}:{watch}/both"
     with haproxy.running(folder, settings):
         async with httpx.AsyncClient(trust_env=False, timeout=DEADLINE) as client:
-            await eventually(lambda: _says_yes(client, both), DEADLINE, "HAProxy has found the gateways")
+            await eventually(lambda: _says_yes(client, both), DEADLINE, "HAProxy sees both gateways")
             over = asyncio.Event()
             names = [f"sender-{each}" for each in range(SENDERS)]
             senders = [asyncio.create_task(_send(client, url, name, over)) for name in names]
             for gateway in gateways:
                 assert await asyncio.to_thread(gateway.stop) == 0
                 gateway.start()
-                assert await asyncio.to_thread(lambda each=gateway: each.started)  # type: ignore[misc]  # its type is plain
-                await eventually(lambda: _says_yes(client, both), DEADLINE, "HAProxy has found it again")
+                assert await asyncio.to_thread(lambda each=gateway: each.started)  # type: ignore[misc] # mypy cannot infer the lambda's type
+                await eventually(lambda: _says_yes(client, both), DEADLINE, "HAProxy sees the restarted gateway")
             over.set()
             return [status for sent in await asyncio.gather(*senders) for status in sent]
 
@@ -85,7 +87,7 @@ async def _says_yes(client: httpx.AsyncClient, url: str) -> bool:
 
 
 async def _send(client: httpx.AsyncClient, url: str, name: str, over: asyncio.Event) -> list[int]:
-    """Post one event after the other, each under a key of its own; answers the statuses."""
+    """Post events with distinct idempotency keys until stopped, and return the status codes."""
     statuses: list[int] = []
     while not over.is_set():
         key = {"Idempotency-Key": f"{name}-{len(statuses)}"}

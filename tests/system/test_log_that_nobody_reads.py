@@ -1,4 +1,4 @@
-"""A log that nobody reads stops neither events nor deliveries nor the end of a process."""
+"""A blocked log pipe does not block ingest, delivery or shutdown."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ PIPE_BYTES = 65_536
 
 @contextmanager
 def unread(folder: Path, *names: str) -> Iterator[None]:
-    """Pipes in place of log files, that are full from the start."""
+    """Replace the log files with pipes that are already full."""
     held = []
     for name in names:
         os.mkfifo(folder / name)

@@ -1,4 +1,4 @@
-"""What grows: an event that comes back to the Relay that sent it, and payloads of the sizes that are really sent."""
+"""Limits on delivery loops and on payload size."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ LARGEST = 8 * 1024 * 1024
 
 
 async def test_an_endpoint_that_leads_back_makes_a_bounded_number_of_events(running: Running) -> None:
-    """Each delivery is a new event, until one has gone through more Relays than any real way has."""
+    """An endpoint points back at Relay, so each delivery creates a new event."""
     gateway = running.gateway
     add_endpoint(gateway, f"{gateway.url}/v1/events")
     with api(gateway) as client:
@@ -30,7 +30,7 @@ async def test_an_endpoint_that_leads_back_makes_a_bounded_number_of_events(runn
     async def dead() -> bool:
         return bool(await running.value("select count(*) = 2 from deliveries where status = 'dead'"))
 
-    await eventually(dead, DEADLINE, "the last delivery of each is dead")
+    await eventually(dead, DEADLINE, "the last delivery of each loop is dead")
     hops = await running.fetch("select type, hops from journal order by type, hops")
     assert [tuple(row) for row in hops] == [(kind, n) for kind in ("order.made", "x") for n in range(MOST_HOPS + 1)]
     assert await running.value("select count(*) from deliveries") == len(hops)
@@ -42,7 +42,7 @@ async def test_an_endpoint_that_leads_back_makes_a_bounded_number_of_events(runn
 def another(
     database_server: Server, template_database: str, tmp_path: Path, request: pytest.FixtureRequest
 ) -> Iterator[Installation]:
-    """A second Relay, with a database of its own."""
+    """A second installation with its own database."""
     with fresh_database(database_server, template_database) as dsn:
         folder = tmp_path / "another"
         folder.mkdir()
@@ -53,7 +53,7 @@ def another(
 async def test_two_relays_that_lead_to_each_other_make_a_bounded_number_of_events(
     installation: Installation, another: Installation
 ) -> None:
-    """The hops are counted over both, whatever credential the endpoints show each other."""
+    """Hops are counted across both installations, even when the requests are authenticated."""
     both = [installation, another]
     gateways = [each.gateway() for each in both]
     for each in both:
@@ -83,7 +83,7 @@ async def test_two_relays_that_lead_to_each_other_make_a_bounded_number_of_event
 
 
 def key_of(gateway: Service) -> str:
-    """A Relay's first key."""
+    """Create an installation's first key, and return its secret."""
     with api(gateway) as client:
         answer = client.post("/v1/keys", json={"name": "admin", "scopes": ["admin"]})
     assert answer.status_code == 201, answer.text
@@ -91,7 +91,7 @@ def key_of(gateway: Service) -> str:
 
 
 def a_push(commits: int) -> bytes:
-    """A push in the shape of GitHub's, with as many commits."""
+    """Return a payload shaped like a GitHub push with this many commits."""
     author = {"name": "Zoë Müller", "email": "zoe@example.com", "username": "zoe"}
     listed = [
         {
@@ -112,7 +112,7 @@ def a_push(commits: int) -> bytes:
 async def test_a_push_of_two_thousand_commits_is_refused_or_taken_whole_as_the_limit_says(
     installation: Installation, receiver: Receiver, transport: Mapping[str, str]
 ) -> None:
-    """The limit is a setting and stands in the refusal; what is taken arrives byte for byte."""
+    """The 413 response includes the configured limit. An accepted payload arrives byte for byte."""
     installation.environment |= transport
     push = a_push(2000)
     assert 4_000_000 < len(push) < LARGEST

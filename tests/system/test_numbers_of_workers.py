@@ -1,4 +1,4 @@
-"""Several workers behind one port show one set of numbers, also while they are killed."""
+"""Workers that share a port expose one aggregated set of metrics, even while they are being killed."""
 
 from __future__ import annotations
 
@@ -27,19 +27,19 @@ COUNTING = ("_total", "_count", "_sum", "_bucket")
 
 
 def counters(service: Service) -> dict[str, float]:
-    """Everything that may only grow, as one scrape of its own connection shows it, of whichever worker gets that."""
+    """Scrape over a new connection, which any worker may accept, and return the monotonic series."""
     return {name: value for name, value in metrics(service).items() if name.partition("{")[0].endswith(COUNTING)}
 
 
 def went_back(scrapes: list[dict[str, float]]) -> Counter[str]:
-    """The series of which a later scrape showed less than an earlier one, or nothing any more."""
+    """Count the series that decreased or disappeared between consecutive scrapes."""
     return Counter(
         name for before, after in pairwise(scrapes) for name, value in before.items() if after.get(name, -1.0) < value
     )
 
 
 def files_of(installation: Installation, role: str) -> list[str]:
-    """The files in which the workers of a role keep their numbers."""
+    """Return the names of the metrics files of a role's workers."""
     (folder,) = installation.folder.glob(f"relay-{role}-*")
     return sorted(path.name for path in folder.iterdir())
 
@@ -83,7 +83,7 @@ async def test_no_counter_goes_back_while_workers_are_killed(installation: Insta
             async def is_replaced(slot: int = slot, killed: int = killed) -> bool:
                 return gateway.workers().get(slot, killed) != killed
 
-            await eventually(is_replaced, DEADLINE, "a successor")
+            await eventually(is_replaced, DEADLINE, "the worker is replaced")
             scrapes += [await asyncio.to_thread(counters, gateway) for _ in range(SCRAPES // WORKERS // ROUNDS)]
     await posting
     scrapes.append(await asyncio.to_thread(counters, gateway))
@@ -96,7 +96,7 @@ async def test_no_counter_goes_back_while_workers_are_killed(installation: Insta
 
 
 async def test_what_killed_workers_had_under_way_is_not_under_way_any_more(patient: Installation) -> None:
-    """That is told at once, while the leases of these deliveries go on and nobody has taken them yet."""
+    """The gauge drops immediately, although the leases have not expired yet."""
     gateway, dispatcher = patient.gateway(), patient.dispatcher(workers="2", lease_secs="600")
 
     async def under_way(count: float) -> bool:
@@ -106,8 +106,8 @@ async def test_what_killed_workers_had_under_way_is_not_under_way_any_more(patie
         add_endpoint(gateway, gate.url, max_in_flight=IN_FLIGHT)
         await patient.all_answering()
         await Producer([gateway.url]).post(numbered(IN_FLIGHT), DEADLINE)
-        await eventually(lambda: under_way(IN_FLIGHT), DEADLINE, f"{IN_FLIGHT} are under way")
+        await eventually(lambda: under_way(IN_FLIGHT), DEADLINE, f"{IN_FLIGHT} deliveries are in flight")
         for killed in dispatcher.workers().values():
             kill(killed, signal.SIGKILL)
-        await eventually(lambda: under_way(0), DEADLINE, "none is under way")
+        await eventually(lambda: under_way(0), DEADLINE, "no delivery is in flight")
         assert await patient.value("select count(*) from deliveries where status = 'in_flight'") == IN_FLIGHT

@@ -1,4 +1,4 @@
-"""Odd input that is none the less right: it is accepted, kept and sent on as the bytes that came in."""
+"""Unusual but valid input is accepted, stored and delivered unchanged."""
 
 from __future__ import annotations
 
@@ -9,28 +9,28 @@ from tests.system.conftest import Running
 DEADLINE = 60.0
 
 BODIES: dict[str, bytes] = {
-    "a number past every float": b'{"type": "odd.one", "n": 1e400}',
+    "a number outside the float range": b'{"type": "odd.one", "n": 1e400}',
     "an integer of 5,000 digits": b'{"type": "odd.one", "n": ' + b"9" * 5_000 + b"}",
-    "a name twice": b'{"type": "odd.one", "a": 1, "a": 2}',
-    "a type twice": b'{"type": "odd.two", "type": "odd.one"}',
+    "a duplicate key": b'{"type": "odd.one", "a": 1, "a": 2}',
+    "a duplicate type": b'{"type": "odd.two", "type": "odd.one"}',
     "a whole-number float": b'{"type": "odd.one", "n": 1.0, "m": 1.10, "z": -0.0}',
     "more digits than a float has": b'{"type": "odd.one", "n": 0.1000000000000000055511151231257827}',
-    "an integer past every float": b'{"type": "odd.one", "n": 9007199254740993}',
+    "an integer beyond float precision": b'{"type": "odd.one", "n": 9007199254740993}',
     "an escaped zero character": b'{"type": "odd.one", "s": "\\u0000"}',
-    "half a surrogate pair": b'{"type": "odd.one", "s": "\\ud800"}',
-    "half a pair as a name": b'{"type": "odd.one", "\\ud800": "\\udc00\\ud800"}',
+    "a lone surrogate": b'{"type": "odd.one", "s": "\\ud800"}',
+    "a lone surrogate as a key": b'{"type": "odd.one", "\\ud800": "\\udc00\\ud800"}',
     "escapes in the type's name": b'{"t\\u0079pe": "odd.one"}',
-    "a character past the basic plane": '{"type": "odd.one", "s": "😀 e\u0301 \u202e"}'.encode(),
-    "space in odd places": b' \t\r\n{ "type"\n:\t"odd.one" } \n\n',
+    "a character outside the BMP": '{"type": "odd.one", "s": "😀 e\u0301 \u202e"}'.encode(),
+    "unusual whitespace": b' \t\r\n{ "type"\n:\t"odd.one" } \n\n',
     "a long string": b'{"type": "odd.one", "s": "' + b"x" * 500_000 + b'"}',
-    "some depth": b'{"type": "odd.one", "d": ' + b"[" * 100 + b"]" * 100 + b"}",
+    "deep nesting": b'{"type": "odd.one", "d": ' + b"[" * 100 + b"]" * 100 + b"}",
 }
 
 
 async def test_odd_but_valid_payloads_are_kept_and_delivered_byte_for_byte(
     running: Running, receiver: Receiver
 ) -> None:
-    """Whatever a reader would make of them, no number is rounded and no half of a pair replaced."""
+    """Numbers are not rounded and lone surrogates are not replaced, although a JSON parser might do either."""
     gateway = running.gateway
     add_endpoint(gateway, receiver.url(), event_types=["odd.one"])
     for name, body in BODIES.items():

@@ -1,4 +1,4 @@
-"""One name, one event: whoever asks, however many at once, before a restart and after it."""
+"""One idempotency key creates one event, across concurrent requests, gateways and restarts."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def named(key: str, body: bytes = BODY) -> bytes:
 
 
 async def all_at_once(gateways: list[Service], count: int, data: bytes) -> list[Reply]:
-    """Ask over so many connections, spread over the gateways, none of which has written a byte before all are there."""
+    """Open `count` connections across the gateways, and then send the same request on all of them at once."""
     wires = [await Wire.connect(gateways[number % len(gateways)].url) for number in range(count)]
     try:
         return list(await asyncio.gather(*(wire.ask(data) for wire in wires)))
@@ -54,7 +54,7 @@ async def test_a_hundred_simultaneous_requests_of_one_name_are_one_event(
     assert sorted(arrival.path for arrival in arrived) == ["/ok/ledger", "/ok/mailer"]
     assert {arrival.delivery_id for arrival in arrived} == {delivery["id"] for delivery in answer["deliveries"]}
 
-    # the same after a restart of everything, also for the key in its other spelling
+    # The result is the same after a full restart, and with the key unquoted.
     for service in (*gateways, dispatcher):
         assert service.stop() == 0
     for service in (*gateways, dispatcher):

@@ -1,4 +1,4 @@
-"""Order: Relay promises none, holds nothing up for it, and tells receivers enough to find it themselves."""
+"""Relay does not guarantee order or delay deliveries for it, but its headers let receivers restore the order."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ async def test_an_event_does_not_wait_for_the_retry_of_an_earlier_one_and_both_s
 
 
 async def test_a_burst_to_a_slow_endpoint_is_not_slowed_down_further(running: Running, receiver: Receiver) -> None:
-    """Each event of a burst is sent once: none was failed or put off to keep an order."""
+    """Each event is sent exactly once."""
     gateway = running.gateway
     add_endpoint(gateway, receiver.url("/slow?ms=50"), max_in_flight=8)
     await Producer([gateway.url]).post([Event(f"burst-{number}", b"{}") for number in range(30)], DEADLINE)

@@ -1,4 +1,4 @@
-"""Relay does not send to itself: not where its own processes listen."""
+"""Relay does not send to the addresses on which its own processes listen."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def refusal(gateway: Service, url: str) -> tuple[int, str]:
 
 
 async def died(installation: Installation, endpoint: str, url: str) -> str:
-    """Let an endpoint lead there although nobody would accept it, and answer why its delivery died."""
+    """Point an endpoint at the URL without validation, post an event, and return why its delivery failed."""
     await installation.fetch("update endpoints set url = $2 where id = $1::uuid", uuid_of(endpoint), url)
     post(installation.services[0], b"{}", relay_event_type="ring.closed")
 
@@ -52,10 +52,10 @@ async def test_an_address_that_relay_listens_on_is_refused_even_inside_an_allowe
     bind = installation.environment["RELAY_METRICS_BIND"]
     gateway = installation.gateway()
     dispatcher = installation.dispatcher(metrics_bind=bind)
-    assert dispatcher.url == f"http://{bind}", "it listens there"
+    assert dispatcher.url == f"http://{bind}", "the dispatcher does not listen on the expected address"
     assert refusal(gateway, f"http://{bind}/metrics") == (422, "own_address")
     assert refusal(gateway, f"http://[::ffff:{own}]:{free_port()}/") == (422, "own_address"), (
-        "nor at any other port of it"
+        "other ports on the same address must be rejected too"
     )
     endpoint = add_endpoint(gateway, HARMLESS, event_types=["ring.closed"])
     assert await died(installation, endpoint["id"], f"http://{bind}/metrics") == REFUSED_AS_OWN
@@ -74,5 +74,5 @@ async def test_relays_own_port_is_refused_where_loopback_is_opened_for_others(
     endpoint = add_endpoint(gateway, HARMLESS, event_types=["ring.closed"])
     assert await died(installation, endpoint["id"], f"http://{bind}/v1/events") == REFUSED_AS_OWN
     receiver.wait_for(1, WITHIN)
-    assert await installation.value("select count(*) from journal") == 1, "nothing came round"
+    assert await installation.value("select count(*) from journal") == 1, "an event looped back into Relay"
     assert beside["id"] != endpoint["id"]

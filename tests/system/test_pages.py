@@ -1,4 +1,4 @@
-"""Claims about what README and docs tell people to type: it works, in the order in which it stands there."""
+"""Run the commands and queries in the README and the docs, in the order in which they appear."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ from tests.system.conftest import ended
 pytestmark = pytest.mark.requires_tool("bash", "curl", "openssl")
 
 NOT_RUN = {
-    "relay loadtest": "measures, and takes its time for it; tests/tools/loadtest does so in small",
-    "relay keys reencrypt": "wants keys that change meanwhile; tests/system/test_secret_keys.py has them",
+    "relay loadtest": "too slow; tests/tools/loadtest runs a small version",
+    "relay keys reencrypt": "needs a key rotation; tests/system/test_secret_keys.py covers it",
 }
-"""The examples of commands that are only looked at (tests/docs/test_commands_documented.py), and why."""
+"""CLI examples that are only checked statically (tests/docs/test_commands_documented.py), with the reason."""
 
 MADE_BY = {
     "endpoints": r"relay endpoints add|POST \S+/v1/endpoints ",
@@ -33,7 +33,7 @@ MADE_BY = {
     "keys": r"relay keys create|POST \S+/v1/keys ",
     "tenants": r"relay tenants create|POST \S+/v1/tenants ",
 }
-"""Examples that make what must not be there yet, by the kind of it."""
+"""Patterns for the examples that create a resource, which therefore must not exist yet."""
 
 _numbers = count(1)
 
@@ -47,7 +47,7 @@ PAGES = [page for page in pages() if _shell(page, "")]
 
 @pytest.fixture
 def empty_database(database_server: Server) -> Iterator[str]:
-    """The address of a database in which there is nothing, for the pages that tell of one."""
+    """The DSN of an empty database, for pages that set one up."""
     name = f"relay_page_{os.getpid()}_{next(_numbers)}"
     asyncio.run(database_server.run(f"create database {name}"))
     yield database_server.dsn(name)
@@ -81,7 +81,7 @@ def _examples(page: str, part: str) -> list[str]:
 
 
 def _rehearse(on: Stage, examples: list[str]) -> None:
-    """Run each example, and tell of all that fail."""
+    """Run every example, and report all failures together."""
     faults = []
     with closing(Properties(on)) as props:
         for example in examples:
@@ -94,7 +94,7 @@ def _rehearse(on: Stage, examples: list[str]) -> None:
 
 
 def _set_up(props: Properties, example: str) -> None:
-    """Have there what an example speaks of, and not what it makes."""
+    """Create the resources that an example uses, and delete those that it creates."""
     props.ready()
     made = [kind for kind, making in MADE_BY.items() if re.search(making, example)]
     props.tenant(example, is_there="tenants" not in made)

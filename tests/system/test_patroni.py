@@ -1,8 +1,7 @@
-"""Three nodes under Patroni with the settings of `ops/patroni`, and what a 202 is worth when they are lost.
+"""Accepted events survive node failures in a three-node Patroni cluster configured as in `ops/patroni`.
 
-Everything is real: Patroni, etcd, PostgreSQL, a gateway and a dispatcher with the address of all three. Minutes go by
-until a lease in etcd has run out, so `make test` leaves these out: `make test-ha` runs them. `RELAY_HA_KILLS` says how
-many leaders are killed.
+Patroni, etcd, PostgreSQL, the gateway and the dispatcher are all real. Waiting for etcd leases to expire takes minutes,
+so only `make test-ha` runs these tests. `RELAY_HA_KILLS` sets how many leaders are killed.
 """
 
 from __future__ import annotations
@@ -36,10 +35,9 @@ pytestmark = [
 DEADLINE = 180.0
 KILLS = int(os.environ.get("RELAY_HA_KILLS", "10"))
 RATE = 200.0
-"""Events a second."""
+"""Events per second."""
 
 SOME = 400
-"""Events that are accepted between two losses."""
 
 AT_ONCE = 32
 ASK_SECONDS = 30.0
@@ -50,9 +48,9 @@ LEASE_SECONDS = 20.0
 
 @dataclass(slots=True)
 class OpenLoop:
-    """Events leave at times that were fixed in advance, whatever the answers.
+    """An open-loop load generator, which sends on a fixed schedule regardless of the responses.
 
-    What is not accepted is posted again under its key, later and later, until it is.
+    It retries each event with the same idempotency key and increasing delays until the event is accepted.
     """
 
     url: str
@@ -65,7 +63,7 @@ class OpenLoop:
 
     @asynccontextmanager
     async def running(self) -> AsyncIterator[None]:
-        """Post inside the block, and until the last event is accepted."""
+        """Generate load inside the block. On exit, wait until every event is accepted."""
         async with asyncio.TaskGroup() as posts:
             pacing = asyncio.create_task(self._pace(posts))
             try:
@@ -76,7 +74,7 @@ class OpenLoop:
                     await pacing
 
     async def goes_on(self) -> None:
-        """Return when some more events have been accepted that were posted first after this call."""
+        """Wait until enough events that were first posted after this call have been accepted."""
         begun = len(self.sent)
 
         async def some() -> bool:
@@ -85,7 +83,7 @@ class OpenLoop:
         await eventually(some, DEADLINE, "events are accepted")
 
     def longest_pause(self, since: float) -> float:
-        """Seconds between two answers of 202 one after the other, at most, from the last one before that instant on."""
+        """Return the longest gap between 202 responses in seconds, starting at the last one before `since`."""
         first = max((number for number, at in enumerate(self.accepted_at) if at <= since), default=0)
         return max((after - before for before, after in pairwise(self.accepted_at[first:])), default=0.0)
 
@@ -116,14 +114,14 @@ class OpenLoop:
             self.accepted[event.key] = reply
             self.accepted_at.append(time.monotonic())
             return True
-        assert reply.status == 503, f"{event.key} was answered {reply.status}: {reply.body!r}"
+        assert reply.status == 503, f"{event.key} got status {reply.status}: {reply.body!r}"
         self.refused[reply.json()["code"]] += 1
         return False
 
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """Relay on the nodes, under load."""
+    """Relay on the Patroni cluster, under load."""
 
     installation: Installation
     nodes: Patroni
@@ -132,7 +130,7 @@ class Run:
     load: OpenLoop
 
     async def nothing_is_lost(self) -> None:
-        """Every accepted event was delivered with its bytes, the journal has no gap, and it is said how often twice."""
+        """Assert that every event was delivered unchanged and that `relay verify` passes. Report the duplicates."""
         await self.installation.all_closed(len(self.load.sent), DEADLINE)
         arrivals = self.receiver.received()
         assert self.load.accepted.keys() == {event.key for event in self.load.sent}
@@ -141,26 +139,26 @@ class Run:
         assert verified.returncode == 0, verified.stdout + verified.stderr
         twice = len(arrivals) - len({event_of(arrival) for arrival in arrivals})
         tell(
-            f"{len(self.load.accepted)} accepted, all delivered, {twice} of {len(arrivals)} arrivals were duplicates;"
-            f" refused on the way: {dict(self.load.refused)}, unanswered: {self.load.unanswered};"
-            f" verify: {' '.join(verified.stdout.split())}"
+            f"{len(self.load.accepted)} accepted, all delivered, {twice} of {len(arrivals)} requests were "
+            f"duplicates; rejections: {dict(self.load.refused)}, lost responses: {self.load.unanswered}; "
+            f"verify: {' '.join(verified.stdout.split())}"
         )
 
 
 def tell(line: str) -> None:
-    print(f"\n{time.strftime('%H:%M:%S')} {line}", flush=True)  # noqa: T201 - `make test-ha` shows what was measured
+    print(f"\n{time.strftime('%H:%M:%S')} {line}", flush=True)  # noqa: T201 - `make test-ha` shows the measurements
 
 
 @pytest.fixture(scope="module")
 def nodes() -> Iterator[Patroni]:
-    """The nodes, for all tests here; each leaves them whole."""
+    """The cluster that the module's tests share. Each test must leave it healthy."""
     with patroni_nodes(find_tools()) as running:
         yield running
 
 
 @pytest.fixture
 def on_nodes(nodes: Patroni, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Installation]:
-    """An installation on a migrated database of its own."""
+    """An installation with its own migrated database in the cluster."""
     dsn = nodes.dsn(asyncio.run(nodes.create_database()))
     for made in ended(Installation(tmp_path, dsn, QUORUM), request):
         migrated = made.run("migrate")
@@ -197,7 +195,7 @@ async def test_leaders_that_are_killed_under_load_cost_no_event_that_was_accepte
 
 
 async def test_a_leader_whose_server_alone_is_killed_is_replaced_at_once(run: Run) -> None:
-    """Its Patroni lives and gives up the lease; nobody has to wait until that has run out."""
+    """Patroni survives and releases the leader lease, so the failover does not wait for it to expire."""
     async with run.load.running():
         await run.load.goes_on()
         lost, at = await run.nodes.whole(), time.monotonic()
@@ -222,23 +220,23 @@ async def test_a_switchover_costs_no_event(run: Run) -> None:
 
 
 async def test_while_etcd_is_away_the_leader_goes_on_and_so_does_relay(run: Run) -> None:
-    """`failsafe_mode`: it reaches the other nodes, so none of them can have become the leader."""
+    """With `failsafe_mode`, the leader keeps its role while it can reach all other nodes."""
     async with run.load.running():
         await run.load.goes_on()
         leader, at = await run.nodes.whole(), time.monotonic()
         run.nodes.kill_etcd()
-        # nothing is waited for: that nobody gives up the lead while leases run out is the test
+        # The sleep is deliberate: the leader must keep its role beyond the lease's expiry.
         await asyncio.sleep(2 * LEASE_SECONDS)
         await run.load.goes_on()
         assert await run.nodes.leader() == leader
         run.nodes.start_etcd()
         assert await run.nodes.whole() == leader
-        tell(f"etcd away for {2 * LEASE_SECONDS:.0f} s: {run.load.longest_pause(at):.1f} s without a 202")
+        tell(f"etcd down for {2 * LEASE_SECONDS:.0f} s: {run.load.longest_pause(at):.1f} s without a 202")
     await run.nothing_is_lost()
 
 
 async def test_a_leader_that_stood_still_and_goes_on_is_believed_by_nobody(run: Run) -> None:
-    """Without a watchdog it wakes up as a leader for a moment: no standby follows it, so it proves nothing."""
+    """Without a watchdog, it briefly acts as a leader after resuming. No standby follows it, so it has no quorum."""
     async with run.load.running():
         await run.load.goes_on()
         frozen, at = await run.nodes.whole(), time.monotonic()
@@ -262,7 +260,7 @@ async def _follows(nodes: Patroni, name: str) -> bool:
 
 @pytest.mark.parametrize("strict", [False, True], ids=["not-strict", "strict"])
 async def test_with_no_standby_left_nothing_is_accepted_and_it_is_said_why(run: Run, strict: bool) -> None:
-    """Patroni changes the list of standbys under Relay: it empties it, or puts a * into it."""
+    """Patroni empties `synchronous_standby_names`, or sets it to `*` in strict mode, while Relay runs."""
     await run.nodes.configure(synchronous_mode_strict=strict)
     leader = await run.nodes.whole()
     standbys = [name for name in NAMES if name != leader]
@@ -278,7 +276,7 @@ async def test_with_no_standby_left_nothing_is_accepted_and_it_is_said_why(run: 
     await eventually(given_up, DEADLINE, "Patroni has no standby left to wait for")
     refused = await ask(run.gateway.url, second, ASK_SECONDS)
     assert (refused.status, refused.json()["code"]) == (503, "journal_quorum")
-    why = await eventually(lambda: _told_by_readiness(run.gateway), DEADLINE, "readiness says why")
+    why = await eventually(lambda: _told_by_readiness(run.gateway), DEADLINE, "readiness reports the reason")
     assert why is not None
     tell(f"strict {strict}: {why}")
     # In strict mode the commit hangs, so readiness cannot read the setting.
@@ -291,7 +289,7 @@ async def test_with_no_standby_left_nothing_is_accepted_and_it_is_said_why(run: 
     async def accepted() -> bool:
         return (await ask(run.gateway.url, third, ASK_SECONDS)).status == 202
 
-    await eventually(accepted, DEADLINE, "one standby is enough, and nothing has to be started anew")
+    await eventually(accepted, DEADLINE, "events are accepted with one standby, without a restart")
     run.nodes.start(standbys[1])
     await run.nodes.whole()
     await run.nodes.configure(synchronous_mode_strict=None)

@@ -1,7 +1,7 @@
-"""Bodies: whatever JSON looks like, and whatever is no JSON at all, arrives as the bytes that came in, and verifies.
+"""Every body, whether or not it is JSON, arrives byte for byte and with a valid signature.
 
-Each of the four profiles has an endpoint whose receiver answers 204 only to what it could verify, and tells the hash of
-the bytes that it saw. So a receipt that closed with equal hashes is the whole claim.
+Each signature profile has a receiver that returns 204 only if the signature verifies, and that reports the hash of the
+body. A closed receipt and matching hashes therefore prove both.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ _numbers = count(1)
 
 @dataclass(frozen=True, slots=True)
 class Subscribed:
-    """An endpoint that sends to a hook."""
+    """An endpoint and the vendor receiver that it sends to."""
 
     library: Library
     hook: Hook
@@ -56,7 +56,7 @@ class Subscribed:
 
 
 def subscribe(running: Running, vendors: Vendors, libraries: Sequence[Library], *event_types: str) -> list[Subscribed]:
-    """An endpoint for each library, for events of these types."""
+    """Create an endpoint for each library, subscribed to these event types."""
     vendors.start(libraries)
     subscribed = []
     for library in libraries:
@@ -70,7 +70,7 @@ def subscribe(running: Running, vendors: Vendors, libraries: Sequence[Library], 
 
 
 def arrived_as_posted(events: Sequence[Event], subscribed: Iterable[Subscribed]) -> None:
-    """Each hook has seen each event, has seen nothing but the bytes that were posted, and has verified all of them."""
+    """Assert that every receiver got every event unchanged, and verified its signature."""
     posted = {(event.key, hashlib.sha256(event.body).hexdigest()) for event in events}
     for each in subscribed:
         seen = each.hook.seen()
@@ -79,7 +79,7 @@ def arrived_as_posted(events: Sequence[Event], subscribed: Iterable[Subscribed])
 
 
 def batches(events: Iterable[Event]) -> Iterator[list[Event]]:
-    """The events in groups that fit into one batch each."""
+    """Split the events into groups that each fit in one batch."""
     group: list[Event] = []
     for event in events:
         if len(group) == BATCH_EVENTS or sum(len(each.body) for each in [*group, event]) > BATCH_BYTES:
@@ -90,7 +90,7 @@ def batches(events: Iterable[Event]) -> Iterator[list[Event]]:
 
 
 def post_batches(running: Running, events: Sequence[Event]) -> dict[str, str]:
-    """Post the events through the batch call, the payloads as they are with space around; answers the receipts' ids."""
+    """Post the events in batches, with whitespace around each payload. Return the receipt ids by event id."""
     receipts = {}
     with api(running.gateway) as client:
         for group in batches(events):
@@ -109,7 +109,7 @@ def post_batches(running: Running, events: Sequence[Event]) -> dict[str, str]:
 
 
 def some_styles(number: int, other: int = 0) -> list[str]:
-    """Every second style, beginning with another one for each payload in turn."""
+    """Return every second style, alternating from one payload to the next."""
     return [style for index, style in enumerate(STYLES) if (number + index + other) % 2 == 0]
 
 
@@ -122,7 +122,7 @@ async def test_real_payloads_in_every_style_of_json_arrive_byte_for_byte_and_ver
         for number, payload in enumerate(payloads)
         for style in some_styles(number)
     ]
-    assert len({event.body for event in events}) > len(events) * 0.9, "the styles differ"
+    assert len({event.body for event in events}) > len(events) * 0.9, "the styles must produce different bodies"
 
     await Producer([running.gateway.url]).post(events, DEADLINE)
     await running.all_closed(len(events), DEADLINE)
@@ -181,7 +181,7 @@ async def test_values_that_any_re_encoding_would_change_are_kept_by_the_batch_ca
 
 
 def named(bodies: dict[str, Body], event_type: str) -> list[Event]:
-    """An event for each body."""
+    """Return an event for each body."""
     return [
         Event(f"{event_type}-{name}".replace(" ", "-"), body.bytes, event_type, body.content_type)
         for name, body in bodies.items()
@@ -227,7 +227,7 @@ CANNOT_TAKE = {
     "stripe-npm-stripe": NEED_UTF8 | {"marked"},
     "github-npm-octokit": NEED_UTF8 | {"empty"},
 }
-"""What these libraries refuse although its signature is right: they make text of the body first. docs/receivers.md."""
+"""Bodies that each library rejects despite a valid signature, because it decodes them first. See docs/receivers.md."""
 
 
 @pytest.mark.slow
@@ -260,7 +260,7 @@ RAW_FORMS: dict[str, tuple[dict[str, str], list[bytes]]] = {
     "a form": ({"content-type": "application/x-www-form-urlencoded", "relay-event-type": "raw.form"}, [b"a=%20&b=+"]),
     "nothing": ({"content-type": "application/json", "relay-event-type": "raw.form"}, [b""]),
 }
-"""Bodies that differ from what a parser would write again, as they come over the wire."""
+"""Headers and body chunks that would change if they were parsed and serialized again."""
 
 
 @pytest.mark.parametrize("chunked", [False, True], ids=["with-length", "chunked"])

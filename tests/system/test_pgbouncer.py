@@ -1,6 +1,6 @@
-"""A gateway whose API goes through a real PgBouncer in transaction mode, with a dispatcher, on a real database.
+"""Run the gateway's API through a real PgBouncer in transaction mode.
 
-The PgBouncer has two server connections for all calls to the API, so nearly every transaction meets another session.
+PgBouncer has only two server connections, so nearly every transaction runs in a different session.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ CALLERS = 12
 
 @pytest.fixture
 def pooler(pgbouncer_program: Program, installation: Installation, tmp_path: Path) -> Iterator[PgBouncer]:
-    """A PgBouncer before the installation's database, with its settings for the installation's gateways."""
+    """A PgBouncer in front of the installation's database, configured as the API pooler."""
     assert installation.dsn is not None
     with PgBouncer(pgbouncer_program, tmp_path / "pgbouncer", installation.dsn) as running:
         installation.environment["RELAY_API_POOLER_URL"] = running.dsn
@@ -49,7 +49,7 @@ def pooler(pgbouncer_program: Program, installation: Installation, tmp_path: Pat
 async def test_what_the_api_does_through_a_pooler_is_what_it_does_without(
     installation: Installation, pooler: PgBouncer, receiver: Receiver
 ) -> None:
-    """Many callers at once write and read while events are taken and delivered; the fixture verifies the database."""
+    """Concurrent clients read and write while events are delivered. The fixture then verifies the database."""
     gateway = installation.gateway(database_pool="14")
     installation.dispatcher()
     add_endpoint(gateway, receiver.url())
@@ -61,13 +61,13 @@ async def test_what_the_api_does_through_a_pooler_is_what_it_does_without(
     await installation.all_closed(EVENTS, DEADLINE)
     names = "select application_name, count(*) from pg_stat_activity where datname = current_database() group by 1"
     sessions: dict[str, int] = dict(map(tuple, await installation.fetch(names)))
-    assert sessions["relay gateway api"] <= 2, "the pooler's"
-    assert sessions["relay gateway appends"] >= 1, "the gateway's own"
-    assert sessions["relay dispatcher wake-ups"] == 1, "who listens keeps a session"
+    assert sessions["relay gateway api"] <= 2, "the API must use only the pooler's connections"
+    assert sessions["relay gateway appends"] >= 1, "appends must connect directly"
+    assert sessions["relay dispatcher wake-ups"] == 1, "the listener must keep its own session"
 
 
 async def _event_and_its_receipt(client: httpx.AsyncClient, number: int, url: str) -> None:
-    """One caller: an event, its receipt, an endpoint of another type of event that is changed, listed and removed."""
+    """Post an event and read its receipt. Then create, update, list and delete an unrelated endpoint."""
     headers = {"relay-event-type": "load.posted"}
     accepted = await client.post("/v1/events", json={"number": number}, headers=headers)
     assert accepted.status_code == 202, accepted.text
@@ -104,7 +104,7 @@ async def test_a_pooler_that_is_away_stops_the_api_and_no_event(
     async def answers() -> bool:
         return _list(gateway).status_code == 200
 
-    await eventually(answers, DEADLINE, "the API answers again, and nothing was started anew")
+    await eventually(answers, DEADLINE, "the API responds again without a restart")
 
 
 def _list(gateway: Service) -> httpx.Response:
@@ -132,7 +132,7 @@ def test_a_gateway_does_not_start_behind_a_pooler_of_another_database(
 def test_the_servers_own_address_may_not_be_a_poolers(
     installation: Installation, pooler: PgBouncer, mode: str, ignored: bool
 ) -> None:
-    """What a pooler ignores would go without a word: commits would wait for others, plans read whole tables."""
+    """A pooler can silently drop Relay's session settings, which would slow down commits and cause table scans."""
     names = (
         "plan_cache_mode,jit,enable_seqscan,idle_in_transaction_session_timeout,statement_timeout,synchronous_commit"
     )

@@ -1,6 +1,6 @@
-"""Claims about Relay as the first process of a container, which the system treats unlike any other.
+"""Run Relay as PID 1, as in a container.
 
-Signals for which the first process has no handler do not reach it, and the children of whoever dies become its own.
+PID 1 receives only the signals that it handles, and it inherits all orphaned processes.
 """
 
 from __future__ import annotations
@@ -39,11 +39,11 @@ def _can_be_first() -> bool:
     return subprocess.run([*NAMESPACE, "true"], capture_output=True, check=False, timeout=STOP_SECONDS).returncode == 0
 
 
-pytestmark = pytest.mark.skipif(not _can_be_first(), reason="this user may make no process namespace here")
+pytestmark = pytest.mark.skipif(not _can_be_first(), reason="this user cannot create a PID namespace")
 
 
 class First:
-    """A service that is the first process of its namespace, seen from outside; `parent` is that of its workers."""
+    """A service that is PID 1 in its namespace, seen from outside. `parent` is the id of the workers' parent."""
 
     def __init__(self, process: subprocess.Popen[str], url: str) -> None:
         self.process = process
@@ -52,9 +52,9 @@ class First:
         (self.parent,) = children(self.pid)
 
     def descendants(self) -> set[int]:
-        """Everything in the namespace but the first process."""
+        """Return all other processes in the namespace."""
         found: set[int] = set()
-        parents = [self.pid]  # who becomes everybody's parent whose own is gone
+        parents = [self.pid]  # Orphans are reparented to PID 1.
         while parents:
             born = children(parents.pop())
             found.update(born)
@@ -78,7 +78,7 @@ def _start(installation: Installation, role: str) -> subprocess.Popen[str]:
 
 @asynccontextmanager
 async def first(installation: Installation, role: str) -> AsyncIterator[First]:
-    """A service that runs inside the block as the first process."""
+    """Run a service as PID 1 inside the block."""
     process = _start(installation, role)
     assert process.stdout is not None
     try:
@@ -88,7 +88,7 @@ async def first(installation: Installation, role: str) -> AsyncIterator[First]:
         assert started["running"] == role
         yield First(process, started["url"])
     finally:
-        process.kill()  # and with it, all that is in the namespace
+        process.kill()  # This also kills everything in the namespace.
         process.stdout.close()
         process.wait(KILLED_SECONDS)
 
@@ -116,7 +116,7 @@ async def test_the_first_process_reaps_a_killed_worker_and_stops_on_sigterm(
 @pytest.mark.slow
 async def test_no_zombie_is_left_of_a_killed_workers_own_children(installation: Installation) -> None:
     async with first(installation, "gateway") as service:
-        # its schema is compiled by a process of the worker's own
+        # The worker starts a child process to compile the schema.
         async with httpx.AsyncClient(base_url=service.url, verify=TRUSTING_NOBODY, trust_env=False) as client:
             put = await client.put("/v1/schemas/order.paid/v1", json={"type": "object"})
         assert put.status_code == 201, put.text
@@ -125,7 +125,7 @@ async def test_no_zombie_is_left_of_a_killed_workers_own_children(installation: 
 
 
 async def _lose_the_worker(service: First) -> None:
-    """Kill it, and return when it has a successor and everything that ended is collected. Raises `NotInTime`."""
+    """Kill the worker, and wait until it is replaced and its processes are reaped. Raises `NotInTime`."""
     before = service.descendants() - {service.parent}
     for pid in children(service.parent):
         kill(pid, signal.SIGKILL)
@@ -134,4 +134,4 @@ async def _lose_the_worker(service: First) -> None:
         now = service.descendants()
         return len(now - before) > 1 and not now & before
 
-    await eventually(succeeded, START_SECONDS, "a successor is there, and nothing of the killed one")
+    await eventually(succeeded, START_SECONDS, "the worker is replaced and its processes are reaped")

@@ -35,7 +35,7 @@ class Shared:
         await eventually(closed, DEADLINE, f"{len(keys)} events are delivered")
 
     async def has_quorum(self, name):
-        """Wait until the gateway accepts events again. It rejects them unwritten while the quorum is missing."""
+        """Wait until the gateway accepts events again. Without a quorum, it rejects them without writing them."""
         await until_accepted(self.gateway.url, numbered(1, prefix=name, event_type="unrouted")[0], DEADLINE)
 
 
@@ -177,7 +177,7 @@ async def test_what_is_not_on_the_quorum_is_not_sent_however_long_that_takes(clu
         assert receiver.received() == []
         return releases() >= before + 2
 
-    await eventually(released_twice, DEADLINE, "the dispatcher has claimed it and handed it back")
+    await eventually(released_twice, DEADLINE, "the dispatcher has claimed and released the delivery twice")
     cluster.thaw()
     reply = await asked
     assert reply.status == 202

@@ -1,6 +1,6 @@
-"""Machines are lost under load, standbys and primaries: every event that got its 202 is there, and is delivered.
+"""Every accepted event survives the loss of standbys or the primary under load, and is delivered.
 
-`RELAY_FAILOVER_ROUNDS` says how many primaries are lost, one after the other; `make failover` loses twenty.
+`RELAY_FAILOVER_ROUNDS` sets the number of consecutive failovers. `make failover` runs twenty.
 """
 
 from __future__ import annotations
@@ -23,11 +23,10 @@ from tests.support.receiver import Receiver
 DEADLINE = 90.0
 ROUNDS = int(os.environ.get("RELAY_FAILOVER_ROUNDS", "2"))
 SOME = 30
-"""Events that are accepted between two losses."""
 
 
 class Load:
-    """A steady stream of events, until it is ended."""
+    """A continuous stream of events."""
 
     def __init__(self, gateway: Service) -> None:
         self.sent: list[Event] = []
@@ -42,7 +41,7 @@ class Load:
 
     @asynccontextmanager
     async def running(self, within: float) -> AsyncIterator[None]:
-        """Posts inside the block, and until the last event is accepted."""
+        """Generate load inside the block. On exit, wait until every event is accepted."""
         posting = asyncio.create_task(self.producer.post(iter(self), within))
         try:
             yield
@@ -51,12 +50,12 @@ class Load:
             await posting
 
     async def goes_on(self) -> None:
-        """Return when some more have been accepted."""
+        """Wait until more events have been accepted."""
         await self.producer.has_accepted(len(self.producer.accepted) + SOME, DEADLINE)
 
 
 async def assert_nothing_is_missing(installation: Installation, load: Load, receiver: Receiver) -> None:
-    """Every accepted event is in the journal and was delivered, as one event, and the positions have no gap."""
+    """Assert that every accepted event was stored once and delivered, and that journal positions have no gap."""
     assert load.producer.accepted.keys() == {event.key for event in load.sent}
     await installation.all_closed(len(load.sent), DEADLINE)
     assert_complete(receiver.received(), load.producer.accepted, load.sent)
@@ -81,7 +80,7 @@ async def test_standbys_that_are_lost_and_built_anew_under_load_cost_no_event(
         for name in cluster.standbys:
             cluster.destroy(name)
         refused = load.producer.refusals[503]
-        await eventually(lambda: _is(load.producer.refusals[503] > refused), DEADLINE, "senders are refused")
+        await eventually(lambda: _is(load.producer.refusals[503] > refused), DEADLINE, "senders get a 503")
         for name in cluster.standbys:
             await cluster.rebuild(name)
         await load.goes_on()
@@ -115,7 +114,7 @@ async def test_primaries_that_are_lost_under_load_cost_no_event(
 async def test_a_lost_primary_that_takes_connections_and_says_nothing_is_left_for_the_next_one(
     on_three: Installation, cluster: Cluster, cluster_database: str
 ) -> None:
-    """A machine without power, behind a network: nobody is told that it is gone, and it is the first in the address."""
+    """The old primary hangs without closing its connections, and is the first host in the DSN."""
     gateway = on_three.gateway()
     before, during, after = numbered(3)
     await until_accepted(gateway.url, before, DEADLINE)
@@ -135,13 +134,13 @@ async def test_a_lost_primary_that_takes_connections_and_says_nothing_is_left_fo
 async def test_what_only_a_lost_primary_had_is_not_confirmed_by_the_next_one(
     on_three: Installation, cluster: Cluster
 ) -> None:
-    """An event waits while its primary is lost, and the next barrier does find a quorum: of a journal without it."""
+    """The primary is lost while events wait. The next barrier reaches a quorum, but on a journal without them."""
     gateway = on_three.gateway(journal_timeout_ms="60000")
     worker = gateway.worker()
     lost = cluster.primary
     await cluster.part(*cluster.standbys)
     asked = []
-    # the barrier is out for the first when the second is written, so it is the next one that the second waits for
+    # The first event's barrier is already running when the second is written, so the second waits for the next one.
     for number, event in enumerate(numbered(2), start=1):
         asked.append(asyncio.create_task(ask(gateway.url, event, DEADLINE)))
         await eventually(partial(events_are, on_three, number), DEADLINE, "the event is written")

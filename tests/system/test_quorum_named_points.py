@@ -1,6 +1,6 @@
-"""A gateway dies, or loses its connection, at each point between an append and its answer: nothing is lost or doubled.
+"""A gateway crash or connection loss at any point between an append and its response loses and duplicates nothing.
 
-The tap stands between the gateway and the primary, and stops it at the point; the dispatcher goes around it.
+A proxy between the gateway and the primary pauses the gateway at each point. The dispatcher connects directly.
 """
 
 from __future__ import annotations
@@ -24,18 +24,18 @@ from tests.system.conftest import QUORUM, ended
 
 DEADLINE = 60.0
 JOURNAL_TIMEOUT_MS = "3000"
-"""Long enough that what is stopped at a point is dealt with there, and not given up meanwhile."""
+"""Long enough that a paused request does not time out before the test acts."""
 
 APPENDS, BARRIER = "relay gateway appends", "relay gateway barrier"
 
 
 WAITED_FOR = "pg_logical_emit_message"
-"""The barrier: it is sent where the standbys do not have it at once."""
+"""The barrier's write, which is sent only when the standbys lag behind."""
 
 
 @dataclass(frozen=True, slots=True)
 class Point:
-    """A named point on the way from an append to its 202."""
+    """A named point between an append and its 202."""
 
     name: str
     moment: Moment
@@ -48,8 +48,8 @@ POINTS = (
     Point("append committed", Moment.COMMITTED, APPENDS, "append_events"),
     Point("barrier sent", Moment.SENT, BARRIER, WAITED_FOR),
     Point("barrier returned", Moment.ANSWERED, BARRIER, WAITED_FOR),
-    Point("proof asked for", Moment.SENT, BARRIER, "listed_standbys"),
-    Point("proof read", Moment.ANSWERED, BARRIER, "listed_standbys"),
+    Point("confirmation requested", Moment.SENT, BARRIER, "listed_standbys"),
+    Point("confirmation read", Moment.ANSWERED, BARRIER, "listed_standbys"),
 )
 COMMITTED, PROVEN = POINTS[1], POINTS[-1]
 each_point = pytest.mark.parametrize("point", POINTS, ids=lambda point: point.name.replace(" ", "-"))
@@ -57,7 +57,7 @@ each_point = pytest.mark.parametrize("point", POINTS, ids=lambda point: point.na
 
 @dataclass(frozen=True, slots=True)
 class Tapped:
-    """An installation whose gateway reaches its database through a tap."""
+    """An installation whose gateway reaches its database through a pausing proxy."""
 
     installation: Installation
     gateway: Service
@@ -65,12 +65,12 @@ class Tapped:
     receiver: Receiver
 
     def at(self, point: Point, event: Event) -> Place:
-        """Stop the gateway there, next time; at an append, only if it is this event's."""
+        """Set a breakpoint at this point. For appends, it matches only this event."""
         about = event.key.encode() if point.connection == APPENDS else b""
         return self.tap.at(point.moment, connection=point.connection, statement=point.statement, about=about)
 
     async def stands(self, point: Point, event: Event, cluster: Cluster) -> tuple[Place, asyncio.Task[Reply]]:
-        """Post an event and wait until the gateway stands there; answers the place, and the answer to come."""
+        """Post an event and wait until the gateway is paused. Return the breakpoint and the pending request."""
         place = self.at(point, event)
         if point.statement == WAITED_FOR:
             cluster.freeze()
@@ -83,23 +83,23 @@ class Tapped:
         return place, asked
 
     async def kill(self) -> None:
-        """Kill the gateway and start it once more; returns when it runs."""
+        """Kill and restart the gateway, and wait until it is running."""
         await asyncio.to_thread(self.gateway.kill)
         self.gateway.start()
         assert await asyncio.to_thread(lambda: self.gateway.started)
 
     async def arrivals_of(self, event: Event) -> list[Arrival]:
-        """Wait until an event has arrived and its receipt is closed; answers each time that it arrived."""
+        """Wait until the event's receipt closes, and return its requests at the receiver."""
 
         async def closed() -> bool:
             outcome = "select outcome = 'delivered' from receipts where event_id = $1 and void_at is null"
             return [bool(row[0]) for row in await self.installation.fetch(outcome, event.key)] == [True]
 
-        await eventually(closed, DEADLINE, f"{event.key} is delivered, as one event")
+        await eventually(closed, DEADLINE, f"{event.key} has exactly one receipt and is delivered")
         return [arrival for arrival in self.receiver.received() if event_of(arrival) == event.key]
 
     async def is_one_event(self, event: Event, accepted: Reply) -> None:
-        """What its 202 says is what became of an event, and each further 202 is the same."""
+        """Assert that the event was stored once and delivered as its 202 said, and that a retry replays that 202."""
         again = await until_accepted(self.gateway.url, event, DEADLINE)
         assert (again.status, again.body, again.headers["relay-idempotent-replay"]) == (202, accepted.body, "true")
         (promised,) = (owed["id"] for owed in accepted.json()["deliveries"])
@@ -116,7 +116,7 @@ async def barrier_waits(cluster: Cluster) -> bool:
 def tapped(
     session_cluster: Cluster, tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest
 ) -> Iterator[Tapped]:
-    """One for all tests of this module; each has an event of its own."""
+    """One installation for the module. Each test uses its own event."""
 
     async def database() -> str:
         await session_cluster.heal()
@@ -124,7 +124,7 @@ def tapped(
 
     name = asyncio.run(database())
     made = Installation(tmp_path_factory.mktemp("tapped"), session_cluster.dsn(name), QUORUM)
-    # the tap ends after the gateway, which would have nobody to talk to
+    # The proxy must outlive the gateway.
     with Tap(session_cluster.dsn(name, only=session_cluster.primary)) as tap, Receiver() as receiver:
         for installation in ended(made, request):
             direct = installation.environment["DATABASE_URL"]
@@ -138,7 +138,7 @@ def tapped(
 
 @pytest.fixture
 def event(request: pytest.FixtureRequest) -> Event:
-    """An event of this test alone."""
+    """An event that is unique to the test."""
     return numbered(1, prefix=request.node.name)[0]
 
 
@@ -188,7 +188,7 @@ async def test_an_event_whose_void_was_written_by_a_dying_gateway_comes_only_if_
     await tapped.kill()
     place.cut_off()
     (told,) = await asyncio.gather(asked, return_exceptions=True)
-    # a sender does not wait for a void for long, and may have heard that nobody knows
+    # The gateway waits only briefly for the void, so the sender may already have received a 503.
     assert isinstance(told, Cut) or (isinstance(told, Reply) and told.status == 503)
     cluster.thaw()
     (later,) = numbered(1, prefix=f"after-{event.key}")

@@ -1,4 +1,4 @@
-"""A server that promises less than it did is noticed before the next 202, told by /readyz in words, and forgiven."""
+"""Relay detects weakened replication settings before the next 202, reports them in `/readyz`, and recovers."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ Change = Callable[[Cluster], Awaitable[object]]
 
 @dataclass(frozen=True, slots=True)
 class Weakening:
-    """What an operator does, how it is undone, and the setting or value that `/readyz` names meanwhile."""
+    """A change that weakens durability, how to undo it, and the setting or value that `/readyz` must mention."""
 
     name: str
     do: Change
@@ -54,19 +54,19 @@ WEAKENINGS = (
         "synchronous_standby_names",
     ),
     Weakening(
-        "any client will do",
+        "wildcard standby name",
         lambda cluster: cluster.alter_system(synchronous_standby_names="ANY 1 (*)"),
         lambda cluster: cluster.alter_system(synchronous_standby_names=None),
         "*",
     ),
     Weakening(
-        "the role commits less",
+        "weaker synchronous_commit for the role",
         lambda cluster: cluster.fetch(cluster.primary, "alter role relay set synchronous_commit = local"),
         lambda cluster: cluster.fetch(cluster.primary, "alter role relay reset synchronous_commit"),
         "local",
     ),
     Weakening(
-        "the server commits less",
+        "weaker synchronous_commit for the server",
         lambda cluster: cluster.alter_system(synchronous_commit="remote_write"),
         lambda cluster: cluster.alter_system(synchronous_commit=None),
         "remote_write",
@@ -84,11 +84,11 @@ async def test_a_weaker_promise_is_noticed_before_the_next_202_and_forgiven_when
 
     refused = await ask(gateway.url, second, DEADLINE)
     assert (refused.status, refused.json()["code"]) == (503, "journal_quorum")
-    await eventually(partial(says, gateway, weakening.named), DEADLINE, "/readyz says why")
+    await eventually(partial(says, gateway, weakening.named), DEADLINE, "/readyz reports the reason")
 
     await weakening.undo(cluster)
     await until_accepted(gateway.url, second, DEADLINE)
-    await eventually(partial(journal_is_ok, gateway), DEADLINE, "the journal is there again")
+    await eventually(partial(journal_is_ok, gateway), DEADLINE, "the journal check passes again")
 
 
 @pytest.mark.slow
@@ -105,7 +105,7 @@ async def test_renamed_standbys_are_no_quorum(on_three, cluster) -> None:
 
     await cluster.join(*cluster.standbys)
     await until_accepted(gateway.url, second, DEADLINE)
-    await eventually(partial(journal_is_ok, gateway), DEADLINE, "the journal is there again")
+    await eventually(partial(journal_is_ok, gateway), DEADLINE, "the journal check passes again")
 
 
 async def journal_check(gateway):

@@ -1,6 +1,6 @@
-"""Real input: what GitHub really sent, through the whole of Relay, to one endpoint for each signature profile.
+"""Send real GitHub payloads through Relay to one endpoint per signature profile.
 
-The verifiers are the vendors' own libraries, and for GitHub the few lines that its documentation asks of receivers.
+The vendors' own libraries verify the signatures. For GitHub, the check follows its documentation.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ DELIVERED_SECONDS = 180.0
 FRESH_SECONDS = 300
 
 Verify = Callable[[bytes, Mapping[str, str], str], None]
-"""Raises something if these bytes with these headers do not bear the signature of this secret."""
+"""Raises if the body and headers are not signed with the secret."""
 
 SIGNATURE_HEADERS = {"relay-signature", "webhook-signature", "stripe-signature", "x-hub-signature-256"}
 
@@ -68,7 +68,7 @@ PROFILES: Mapping[str, Verify] = {
 
 
 def schemas_of(payloads: Sequence[Payload]) -> dict[str, dict[str, Any]]:
-    """A schema for each type that all of its payloads fit, and others' hardly do: their members and what those are."""
+    """Infer a strict schema for each event type from the fields and types in its payloads."""
     bodies: dict[str, list[Any]] = {}
     for payload in payloads:
         bodies.setdefault(payload.event, []).append(json.loads(payload.body))

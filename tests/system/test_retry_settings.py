@@ -1,4 +1,4 @@
-"""The retry rule of the installation, from the environment to what an endpoint sees."""
+"""The retry settings in the environment determine the attempts that an endpoint receives."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ async def test_the_settings_rule_for_endpoints_without_a_rule_of_their_own(
     async def both_dead() -> bool:
         return bool(await undispatched.value("select count(*) = 2 from deliveries where status = 'dead'"))
 
-    await eventually(both_dead, DEADLINE, "both endpoints have had all their attempts")
+    await eventually(both_dead, DEADLINE, "both deliveries have exhausted their attempts")
     tried = await undispatched.fetch(
         "select e.name, a.at from delivery_attempts a join deliveries d on d.id = a.delivery_id"
         " join endpoints e on e.id = d.endpoint_id order by a.at"

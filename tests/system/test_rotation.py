@@ -1,7 +1,7 @@
-"""A secret is rotated under load, and receivers go over to the new one at moments all over the overlap.
+"""Rotate signing secrets under load while receivers switch to the new secret at different times.
 
-Each receiver holds exactly one secret at a time and turns away whatever is not signed with it. The first goes over the
-instant that it is told, while what was signed before is still on its way; the last just before the overlap is ended.
+Each receiver trusts exactly one secret at a time. The first switches immediately, while requests signed before the
+rotation are still in transit. The last switches just before the overlap ends.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from tests.system.conftest import Running
 RECEIVERS = 3
 BETWEEN_EVENTS_SECONDS = 0.02
 ON_ITS_WAY_SECONDS = 0.2
-"""Between the signing of a request and the look at its signature."""
+"""Simulated delay between signing a request and verifying it."""
 SOON = 60.0
 DELIVERED_SECONDS = 120.0
 
 
 class Strict:
-    """Receivers by path, each of which takes what its one secret has signed."""
+    """A server script with one receiver per path. Each accepts only its current secret."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
@@ -35,7 +35,6 @@ class Strict:
         self.taken: Counter[str] = Counter()
 
     def hold(self, path: str, secret: str) -> None:
-        """From now on this secret counts, and no other."""
         with self._lock:
             self._secrets[path] = secret
 
@@ -62,7 +61,7 @@ class Strict:
 
 
 class Load:
-    """Events at a steady pace, until it is stopped."""
+    """Posts events at a steady rate."""
 
     def __init__(self, gateway: Service) -> None:
         self._gateway = gateway
@@ -70,7 +69,7 @@ class Load:
         self.accepted = 0
 
     async def post(self) -> None:
-        """Post until told to stop."""
+        """Post until `stop` is called."""
         async with await Wire.connect(self._gateway.url) as wire:
             while not self._stop.is_set():
                 reply = await wire.ask(Event(f"rotation-{self.accepted}", b'{"number": %d}' % self.accepted).bytes)
@@ -79,21 +78,20 @@ class Load:
                 await asyncio.sleep(BETWEEN_EVENTS_SECONDS)
 
     async def goes_on(self) -> None:
-        """Return when five more events have been accepted."""
+        """Wait until five more events have been accepted."""
         until = self.accepted + 5
 
         async def accepted() -> bool:
             return self.accepted >= until
 
-        await eventually(accepted, SOON, "the load goes on")
+        await eventually(accepted, SOON, "more events are accepted")
 
     def stop(self) -> None:
-        """Post no more."""
         self._stop.set()
 
 
 def rotate(gateway: Service, endpoint: str) -> str:
-    """Rotate an endpoint's secret; answers the new one."""
+    """Rotate an endpoint's secret, and return the new one."""
     with api(gateway) as client:
         answer = client.post(f"/v1/endpoints/{endpoint}/rotate-secret", json={})
     assert answer.status_code == 200, answer.text

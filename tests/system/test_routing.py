@@ -1,4 +1,4 @@
-"""Routing: an endpoint that was answered is routed to, and an event is stored with its whole fan-out or not at all."""
+"""A new endpoint gets events as soon as its creation returns, and an event's fan-out is stored atomically."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ async def test_an_endpoint_created_a_moment_before_a_post_is_always_routed_to_un
             reply = await wires[elsewhere].ask(Event(f"fresh-{number}", b"{}", f"fresh.n{number}").bytes)
             assert reply.status == 202, reply.body
             assert [owed["endpoint_id"] for owed in reply.json()["deliveries"]] == [created.json()["id"]]
-        assert not loading.done(), "there was load throughout"
+        assert not loading.done(), "the background load ended early"
     finally:
         loading.cancel()
         await asyncio.wait([loading])
@@ -67,7 +67,7 @@ async def test_a_gateway_killed_in_the_middle_of_an_append_leaves_an_event_with_
             assert (await client.post("/v1/endpoints", json=fields)).status_code == 201
     post = Event("cut", b'{"cut": true}').bytes
 
-    # the append writes deliveries and receipts, and waits for the partition's head before the journal
+    # The append writes the deliveries and the receipt, and then blocks on the partition's head row.
     holder = await asyncpg.connect(installation.dsn)
     holding = holder.transaction()
     await holding.start()
@@ -82,7 +82,7 @@ async def test_a_gateway_killed_in_the_middle_of_an_append_leaves_an_event_with_
         )
         return bool(await installation.value(waiting))
 
-    await eventually(append_waits, RECOVERED_SECONDS, "the append waits for the head")
+    await eventually(append_waits, RECOVERED_SECONDS, "the append is blocked on the journal head")
     killed = gateway.worker()
     kill(killed, signal.SIGKILL)
     await wire.closed()

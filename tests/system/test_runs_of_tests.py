@@ -1,4 +1,4 @@
-"""What a run of the tests leaves behind, however it ends: nothing. And what its workers share."""
+"""A test run leaves nothing behind, however it ends. Its workers share values and never share ports."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ assert once("thing", make) == {"the": "thing"}
 
 @contextmanager
 def begun(folder: Path, code: str, *words: str) -> Iterator[subprocess.Popen[str]]:
-    """A process that runs the code, with temporary files in that folder where there is no room in memory."""
+    """Run Python code in a process whose temporary files fall back to this directory."""
     process = subprocess.Popen(
         [sys.executable, "-c", code, *words],
         cwd=ROOT,
@@ -66,7 +66,7 @@ def begun(folder: Path, code: str, *words: str) -> Iterator[subprocess.Popen[str
 
 
 def folder_of(process: subprocess.Popen[str]) -> Path:
-    """What a run said when it had begun."""
+    """Return the directory that the run printed on startup."""
     assert process.stdout is not None
     return Path(process.stdout.readline().strip())
 
@@ -135,13 +135,13 @@ def test_what_workers_share_is_made_once(tmp_path: Path) -> None:
 
 
 def test_no_port_is_given_twice_although_nobody_listens_on_it_yet() -> None:
-    """One `relay up` is given three at once. Of so many that are drawn by chance, some are alike."""
+    """`relay up` needs three ports at once. Among 400 random ports, some would collide."""
     ports = [free_port() for _ in range(400)]
     assert len(set(ports)) == len(ports)
 
 
 def command_line(pid: int) -> bytes:
-    """The words of a process; none of one that has ended."""
+    """Return a process's command line, which is empty if it has exited."""
     try:
         return Path(f"/proc/{pid}/cmdline").read_bytes()
     except OSError:

@@ -1,4 +1,4 @@
-"""A dispatcher that has no descriptors left: trouble of its own, which no endpoint and no delivery pays for."""
+"""Running out of file descriptors is a local failure, which counts against no endpoint or delivery."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ LANES = "select distinct breaker::text, failures from endpoint_state"
 
 @contextmanager
 def no_descriptor_left(pid: int) -> Iterator[None]:
-    """Take from a running process every number that it does not use; what is open stays open."""
+    """Lower a process's descriptor limit so that it can open no more. Open descriptors keep working."""
     used = {int(each.name) for each in Path(f"/proc/{pid}/fd").iterdir()}
     soft, hard = resource.prlimit(pid, resource.RLIMIT_NOFILE)
     resource.prlimit(pid, resource.RLIMIT_NOFILE, (next(n for n in count() if n not in used), hard))
@@ -50,12 +50,12 @@ async def test_without_descriptors_nothing_is_charged_and_all_is_delivered_once_
             async def told() -> bool:
                 return '"sends_failed_here"' in dispatcher.log.read_text()
 
-            await eventually(told, WITHIN, "the dispatcher tells of its trouble")
+            await eventually(told, WITHIN, "the dispatcher logs the local failure")
 
             async def back() -> bool:
                 return {tuple(row) for row in await installation.fetch(OWED)} == {(0, "pending")}
 
-            await eventually(back, WITHIN, "all deliveries went back with no attempt charged")
+            await eventually(back, WITHIN, "all deliveries are released without an attempt")
             assert receiver.received() == []
 
         await installation.all_closed(1, WITHIN)

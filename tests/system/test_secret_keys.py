@@ -1,4 +1,4 @@
-"""The key of stored secrets is changed as docs/credentials.md says, step by step, by whole processes."""
+"""Rotate the encryption key for stored secrets with real processes, following docs/credentials.md."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ SOON = 60.0
 
 
 def restarted(services: Sequence[Service], keys: Sequence[Secret]) -> None:
-    """Stop each service and start it with these keys, one after the other as an operator does."""
+    """Restart each service in turn with these keys."""
     for service in services:
         assert service.stop() == 0
         service.give(secret_keys=written(keys))
@@ -35,7 +35,7 @@ def written(keys: Sequence[Secret]) -> str:
 
 
 def begin(installation: Installation, keys: Sequence[Secret]) -> subprocess.Popen[bytes]:
-    """A re-encryption that goes on by itself."""
+    """Start `relay keys reencrypt` in the background."""
     return subprocess.Popen(
         [str(RELAY), "keys", "reencrypt"],
         env={**installation.environment, "RELAY_SECRET_KEYS": written(keys)},
@@ -45,7 +45,7 @@ def begin(installation: Installation, keys: Sequence[Secret]) -> subprocess.Pope
 
 
 async def stock(installation: Installation, key: Secret, secrets: int) -> None:
-    """Secrets of before, which make the work long enough to be cut off."""
+    """Insert secrets, so that re-encryption takes long enough to interrupt."""
     vault = Vault([key])
     rows = [(vault.seal(Secret(f"whsec_{number}")), vault.newest) for number in range(secrets)]
     assert installation.dsn is not None
@@ -59,7 +59,7 @@ async def stock(installation: Installation, key: Secret, secrets: int) -> None:
 
 
 async def under(installation: Installation, key: Secret) -> int:
-    """How many secrets are under a key."""
+    """Return the number of secrets that are encrypted with this key."""
     return int(await installation.value("select count(*) from secrets where key_id = $1", Vault([key]).newest))
 
 
@@ -84,7 +84,7 @@ def rotate(gateway: Service, endpoint: str) -> str:
 
 
 def is_signed_with(secret: str, receiver: Receiver) -> bool:
-    """Whether the newest request that arrived is signed with that secret."""
+    """Return whether the latest request was signed with this secret."""
     arrival = receiver.received()[-1]
     at = float(arrival.header("relay-timestamp") or "nan")
     (_, _, (_, signature)) = signed("", secret, arrival.body or b"", at=at)
@@ -108,7 +108,7 @@ async def test_a_key_is_changed_while_secrets_rotate_and_reencryptions_are_kille
     assert all("relay keys reencrypt" in key_notes(each)[-1] for each in both)
 
     first = begin(installation, [new, old])
-    await eventually(lambda: _is_begun(installation, new), SOON, "some secrets are under the new key")
+    await eventually(lambda: _is_begun(installation, new), SOON, "some secrets are encrypted with the new key")
     first.kill()
     first.communicate()
     assert 0 < await under(installation, new) < MANY

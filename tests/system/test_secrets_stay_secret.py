@@ -1,7 +1,7 @@
-"""Nothing that is secret is in any output: logs at debug, attempts, answers of the API, metrics, commands, spans.
+"""No secret appears in debug logs, attempt records, API responses, metrics, CLI output or spans.
 
-One installation meets everything that goes wrong with a request, with secrets of every kind, and a receiver that prints
-back all that it was sent. Then everything that anybody can read is searched.
+One installation with every kind of secret hits every kind of send failure, including a receiver that echoes the
+request. The test then searches all of these outputs.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ KEPT = {"Authorization": f"Bearer {BEARER}", "X-Api-Key": f"{BEARER}-too"}
 
 
 def echo(peer: Peer) -> None:
-    """A receiver whose error page shows the request."""
+    """Respond with an error page that contains the request."""
     while (received := peer.read_request()) is not None:
         told = "\n".join([received.line, *(f"{name}: {value}" for name, value in received.headers)])
         peer.answer(500, told.encode())
@@ -57,7 +57,7 @@ def not_tls(peer: Peer) -> None:
 
 
 class Reader:
-    """A client of the API that keeps every answer, without the secrets that an answer is there to show, once."""
+    """An API client that records every response, except for a new secret in the response that issues it."""
 
     def __init__(self, client: httpx.Client) -> None:
         self.answers: list[str] = []
@@ -173,11 +173,11 @@ EVIDENCE = {
     "spans": ["token=***", "dns_failed", "tls_failed", "refused_address", "/bot***/sendMessage", "/webhooks/"],
     "rows": ["token=***", "Relay-Delivery-Id", "refused_address"],
 }
-"""What shows that the search had something to search in: each way to fail was met, and the receiver did print back."""
+"""Strings that prove that the search was not vacuous: each failure occurred, and the receiver echoed the request."""
 
 
 def urls(receiver: Receiver, echoing: ScriptedServer, plain: ScriptedServer) -> list[str]:
-    """Where requests end well, badly, and in every way on the way."""
+    """Return URLs that succeed or fail in every possible way."""
     token = f"token={URL_TOKEN}"
     return [
         echoing.url(f"/hook?{token}"),
@@ -220,7 +220,7 @@ def make_chats(reader: Reader) -> list[dict[str, Any]]:
 
 
 def provoke(reader: Reader, endpoint: dict[str, Any]) -> None:
-    """Everything that is refused with a secret in it."""
+    """Send invalid requests that contain secrets."""
     url = endpoint["url"]
     refused: list[dict[str, Any]] = [
         {"url": f"http://user:{USERINFO}@localhost/"},
@@ -241,7 +241,7 @@ def provoke(reader: Reader, endpoint: dict[str, Any]) -> None:
 
 
 async def settled(installation: Installation, deliveries: int) -> None:
-    """Return once nothing is owed any more."""
+    """Wait until every delivery is delivered or dead."""
 
     async def done() -> bool:
         return bool(await installation.value(SETTLED) == deliveries)
@@ -262,7 +262,7 @@ def read_everything(reader: Reader, receipt: dict[str, Any], endpoints: list[dic
 
 
 def read_console(reader: Reader, receipt: dict[str, Any], endpoints: list[dict[str, Any]]) -> None:
-    """Every page at which there is something of these; what is escaped in them is read as a person reads it."""
+    """Fetch every console page about these resources, and unescape the HTML."""
     pages = ["", "events", "endpoints", "dead-letters", "tail", "settings/audit", "settings/keys", "settings/sources"]
     pages += [f"receipts/{receipt['receipt_id']}{part}" for part in ("", "/payload", "/redrive", "/discard")]
     for endpoint in endpoints:
@@ -273,13 +273,12 @@ def read_console(reader: Reader, receipt: dict[str, Any], endpoints: list[dict[s
 
 
 async def rows(installation: Installation) -> str:
-    """All rows of what is recorded, and the stored secrets as they are stored. An endpoint's own row is what its tenant
-    wrote."""
+    """Return the history tables and stored secrets as text. `endpoints` is omitted: it holds user input."""
     return "\n".join([str(await installation.fetch(sql)) for sql in ROWS])
 
 
 def without_configured_urls(text: str) -> str:
-    """An endpoint's own url is shown in full to who may read the endpoint; it is nowhere else."""
+    """Remove the token from `url` fields, because users who may read an endpoint see its full URL."""
     return re.sub(rf'("url": ?"[^"]*\?[^"]*){URL_TOKEN}"', r'\1"', text)
 
 

@@ -1,4 +1,4 @@
-"""The signals, as real processes keep them: each is told, and whatever it is made of is there for the days to come."""
+"""Real processes report the signals in `/v1/signals`, and store the history that they are computed from."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def signals(gateway: Service) -> Any:
 async def test_a_gateway_and_a_dispatcher_keep_what_the_signals_are_read_from(
     installation: Installation, receiver: Receiver
 ) -> None:
-    """One endpoint acks, one refuses for good, one is down; and there was a dead letter yesterday."""
+    """One endpoint succeeds, one fails permanently, and one is down. There is also a dead letter from yesterday."""
     gateway = installation.gateway()
     for name, path in (("acks", "/ok"), ("refuses", "/status/404"), ("is-down", "/status/503")):
         add_endpoint(gateway, receiver.url(path), name=name)
@@ -46,13 +46,13 @@ async def test_a_gateway_and_a_dispatcher_keep_what_the_signals_are_read_from(
         seen = signals(gateway)
         return seen if seen["commit_latency"]["events"] and seen["throughput"]["acked_per_second"] else None
 
-    seen = await eventually(told, SOON, "commits and acks are told")
+    seen = await eventually(told, SOON, "commits and acks are reported")
     assert seen["commit_latency"]["events"] == EVENTS
     assert seen["commit_latency"]["p99_seconds"] > 0
     assert [(each["consumer"], each["letters"]) for each in seen["dead_letter_inflow"]["data"]] == [("refuses", EVENTS)]
     assert seen["oldest_open_receipt"]["receipt_id"] is not None
 
     async def kept() -> bool:
-        return all([await installation.value(f"select count(*) from {each}") for each in KEPT])  # noqa: S608 # ours
+        return all([await installation.value(f"select count(*) from {each}") for each in KEPT])  # noqa: S608 - the table names are constants
 
-    await eventually(kept, SOON, "everything is kept")
+    await eventually(kept, SOON, "every history table has rows")

@@ -1,4 +1,4 @@
-"""One trace from a sender through Relay to a receiver, by real processes and a real collector."""
+"""Follow a trace from a sender through Relay to a receiver, with real processes and a real collector."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ async def spans_of(collector: Collector, trace_id: str, count: int) -> list[Span
 
 
 def by_kind(spans: list[Span]) -> dict[str, Span]:
-    """One span of each kind."""
+    """Return the spans by kind, and assert that there is exactly one of each."""
     found = {name: [span for span in spans if span.kind == kind] for name, kind in KINDS.items()}
     assert {name: len(each) for name, each in found.items()} == dict.fromkeys(KINDS, 1)
     return {name: each[0] for name, each in found.items()}
@@ -130,6 +130,6 @@ async def test_a_collector_that_is_away_delays_neither_deliveries_nor_the_end_an
     async def counted() -> bool:
         return metrics(dispatcher)["relay_spans_dropped_total"] == 2
 
-    await eventually(counted, WITHIN, "the spans of the attempt are counted")
+    await eventually(counted, WITHIN, "the attempt's spans are counted as dropped")
     assert dispatcher.stop() == 0
     assert '"event":"spans_dropped"' in dispatcher.log.read_text()

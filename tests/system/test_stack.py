@@ -1,4 +1,4 @@
-"""Claims about what the commands of ``docker-compose.yml`` do, run in its order against a real PostgreSQL."""
+"""Run the commands of ``docker-compose.yml`` in dependency order against a real PostgreSQL."""
 
 from __future__ import annotations
 
@@ -27,14 +27,14 @@ DELIVERED_SECONDS = 30.0
 
 @pytest.fixture(scope="module")
 def container() -> Iterator[Server]:
-    """A server as the image has it when its volume is new: with a superuser, and nothing of Relay's yet."""
+    """A server like the `postgres` image with a new volume: only a superuser exists."""
     with throwaway_server() as server:
         yield Server(Server(server.superuser_dsn).dsn("postgres"))
 
 
 @pytest.fixture
 def relays_database(container: Server) -> Iterator[str]:
-    """The address of the database that the script of the compose file makes, for its role."""
+    """The DSN of the role and database that the Compose init script creates."""
     _forget(container)
     make_role(container.superuser_dsn)
     parts = urlsplit(container.dsn("relay"))
@@ -50,7 +50,7 @@ def _forget(container: Server) -> None:
 
 @pytest.fixture
 async def stack(relays_database: str, tmp_path: Path, request: pytest.FixtureRequest) -> AsyncIterator[Stack]:
-    """The stack, of which nothing runs yet but the database."""
+    """The stack with only the database running."""
     async with Link(relays_database) as link:
         for installation in ended(Installation(tmp_path, None), request):
             yield Stack(installation, link.dsn)
@@ -58,7 +58,7 @@ async def stack(relays_database: str, tmp_path: Path, request: pytest.FixtureReq
 
 @dataclass(frozen=True, slots=True)
 class _Caller:
-    """Whoever calls the gateway with the key that `init` has put into the volume."""
+    """An API client that uses the key that `init` wrote to the volume."""
 
     stack: Stack
 
@@ -102,7 +102,7 @@ async def test_the_stack_accepts_nobody_without_the_credential(stack: Stack) -> 
             assert answer.status_code == 401, answer.text
             return True
 
-        await eventually(refused, DELIVERED_SECONDS, "the gateway answers")
+        await eventually(refused, DELIVERED_SECONDS, "the gateway responds")
 
 
 async def test_the_step_that_prepares_may_run_again_and_changes_nothing(stack: Stack) -> None:

@@ -1,4 +1,4 @@
-"""A dispatcher that stood still beyond its lease: another takes over, and the late outcome cannot change a thing."""
+"""When a dispatcher stalls beyond its lease, another takes over, and the late outcome changes nothing."""
 
 from __future__ import annotations
 
@@ -34,21 +34,21 @@ async def test_a_stalled_dispatchers_late_outcome_is_kept_as_an_attempt_and_refu
         second = await gate.visit(DEADLINE)
         assert (second.delivery_id, second.attempt) == (first.delivery_id, 2)
 
-        # the stalled one wakes up in the middle of its successor's attempt, and writes what it knows
+        # The stalled dispatcher resumes during its successor's attempt, and records its outcome.
         kill(worker, signal.SIGCONT)
 
         async def both_tell() -> bool:
             return bool(await installation.value("select count(*) = 2 from delivery_attempts"))
 
-        await eventually(both_tell, DEADLINE, "the reaper's record and the late attempt stand beside each other")
+        await eventually(both_tell, DEADLINE, "the expired lease and the late attempt are both recorded")
         row = (await installation.fetch("select status::text, attempts, lease_token from deliveries"))[0]
         reaped, late = await installation.fetch(
             "select attempt, outcome_class::text, error_class, lease_token from delivery_attempts order by at"
         )
-        assert (row["status"], row["attempts"]) == ("in_flight", 2), "the successor's claim stands"
+        assert (row["status"], row["attempts"]) == ("in_flight", 2), "the late outcome changed the successor's claim"
         assert (reaped["attempt"], reaped["error_class"]) == (1, "lease_expired")
         assert late["attempt"] == 1
-        assert late["error_class"] != "lease_expired", "it tells what its worker saw"
+        assert late["error_class"] != "lease_expired", "the late attempt must record the worker's own result"
         assert late["lease_token"] == reaped["lease_token"] != row["lease_token"]
 
         second.answer(500)
@@ -56,7 +56,7 @@ async def test_a_stalled_dispatchers_late_outcome_is_kept_as_an_attempt_and_refu
         assert (third.delivery_id, third.attempt) == (first.delivery_id, 3)
         third.answer(200)
         await installation.all_closed(1, DEADLINE)
-        assert gate.waiting == 0, "nothing was sent a fourth time"
+        assert gate.waiting == 0, "the delivery was sent a fourth time"
 
     attempts = await installation.fetch("select attempt, outcome_class::text from delivery_attempts order by at")
     assert [row["attempt"] for row in attempts] == [1, 1, 2, 3]

@@ -1,4 +1,4 @@
-"""The tap with which the tests of the whole stop a conversation at one exact place."""
+"""Tests for the proxy that system tests use to pause a database connection at an exact point."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def tap(database_dsn: str) -> Iterator[Tap]:
 
 @pytest.fixture
 async def beside(database_dsn: str) -> AsyncIterator[asyncpg.Connection]:
-    """A connection that goes straight to the server."""
+    """A direct connection to the server."""
     connection = await asyncpg.connect(database_dsn)
     await connection.execute("create table notes (number int)")
     yield connection
@@ -32,7 +32,7 @@ async def beside(database_dsn: str) -> AsyncIterator[asyncpg.Connection]:
 
 @pytest.fixture
 async def client(tap: Tap, beside: asyncpg.Connection) -> AsyncIterator[asyncpg.Connection]:
-    """A connection that goes through the tap and calls itself `writer`."""
+    """A proxied connection whose `application_name` is `writer`."""
     connection = await asyncpg.connect(tap.dsn, server_settings={"application_name": "writer"})
     yield connection
     connection.terminate()
@@ -72,7 +72,7 @@ async def test_what_a_client_sent_before_it_died_still_arrives_or_never_does(
     async def it_arrived() -> bool:
         return await numbers(beside) == [1]
 
-    await eventually(it_arrived, DEADLINE, "the statement of the dead client is carried out")
+    await eventually(it_arrived, DEADLINE, "the dead client's statement is executed")
 
 
 async def test_an_answer_is_held_back_when_its_statement_is_done(

@@ -1,4 +1,4 @@
-"""The three servers that quorum tests stand on: what they do to a commit, and what a failover keeps."""
+"""Tests for the three-server cluster that the quorum tests use: commits, failover and cleanup."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ async def test_the_owner_is_no_superuser_and_sees_how_far_the_standbys_are(
 
 
 class Writer:
-    """Commits one number after the other, each for itself, until its connection is gone."""
+    """Commits consecutive numbers, one per transaction, until its connection fails."""
 
     def __init__(self) -> None:
         self.confirmed = 0

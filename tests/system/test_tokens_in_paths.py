@@ -1,8 +1,7 @@
-"""A chat's token is in the path of the url that is called, and nowhere else, whatever goes wrong with it.
+"""A chat token appears only in the path of the outgoing request, however that request fails.
 
-The platform is a host that is dead, one that speaks no TLS, one that says nothing, and one that answers 404 with the
-path of the request in its page. Then everything that anybody can read is searched: the streams of both processes at
-`debug`, the rows of attempts, the API, the metrics, the commands' output and the spans, each byte that was sent.
+The platform is down, does not support TLS, never responds, or returns a 404 page that echoes the path. The test then
+searches debug logs, attempt records, API responses, metrics, CLI output and spans for the token.
 """
 
 from __future__ import annotations
@@ -66,7 +65,7 @@ PLATFORMS: dict[str, Callable[[], AbstractContextManager[str]]] = {
 
 
 class Reader:
-    """Keeps every answer of the API."""
+    """An API client that records every response."""
 
     def __init__(self, gateway: Service, timeout_seconds: float) -> None:
         self.gateway = gateway
@@ -92,7 +91,7 @@ class Reader:
         return self.call("POST", "/v1/endpoints", {**fields, **UNLIMITED, "transport": transport})
 
 
-# test_secrets_stay_secret.py searches the same outputs for chat tokens in `make test`.
+# test_secret_redaction.py searches the same outputs for chat tokens in `make test`.
 @pytest.mark.slow
 @pytest.mark.parametrize("trouble", PLATFORMS)
 async def test_a_token_in_a_path_is_nowhere_else(installation: Installation, trouble: str) -> None:
@@ -107,7 +106,7 @@ async def test_a_token_in_a_path_is_nowhere_else(installation: Installation, tro
         reader = Reader(gateway, timeout_seconds=1.0 if trouble == "silent" else 30.0)
         endpoints = [reader.make("telegram://42", BOT).json(), reader.make("discord://123456789012345678", HOOK).json()]
         pasted(reader)
-        # Start it only now: `pasted` names real hosts, and has shown that none of them was stored.
+        # Start it only now: the URLs above name real hosts, and their rejection shows that none was stored.
         dispatcher = installation.dispatcher()
         receipt = post(gateway, b'{"a": 1}', relay_event_type="secret.used").json()
         await buried(installation, len(receipt["deliveries"]))
@@ -132,7 +131,7 @@ async def test_a_token_in_a_path_is_nowhere_else(installation: Installation, tro
 
 
 def pasted(reader: Reader) -> None:
-    """What people paste where a token belongs, or instead of an address."""
+    """Assert that common copy-and-paste mistakes in the token or URL field are rejected."""
     urls = [
         f"https://api.telegram.org/bot{BOT}/sendMessage",
         f"https://discord.com/api/webhooks/123456789012345678/{HOOK}",

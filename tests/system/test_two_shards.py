@@ -1,5 +1,6 @@
-"""Two shards: two databases, each with a gateway and a dispatcher of its own, that share nothing but the keys of their
-secrets. What is one's is not the other's, and a tenant is moved between them as `docs/scaling.md` says.
+"""Two shards are isolated, and a tenant can move between them as `docs/scaling.md` describes.
+
+Each shard has its own database, gateway and dispatcher. They share only the encryption keys.
 """
 
 from __future__ import annotations
@@ -29,14 +30,14 @@ CLOSED_SECONDS = 30.0
 
 @dataclass(slots=True)
 class Shard:
-    """One shard, and the key of who operates it."""
+    """A shard and its operator key."""
 
     installation: Installation
     gateway: Service
     operator: str = ""
 
     def call(self, method: str, path: str, key: str | None, body: object = None, **headers: str) -> httpx.Response:
-        """One request to its gateway; underscores in names of headers stand for dashes."""
+        """Send a request to the shard's gateway. Underscores in header names become dashes."""
         sent = {name.replace("_", "-"): value for name, value in headers.items()}
         if key is not None:
             sent["authorization"] = f"Bearer {key}"
@@ -45,20 +46,20 @@ class Shard:
             method, url, json=body, headers=sent, verify=TRUSTING_NOBODY, trust_env=False, timeout=30.0
         )
 
-    def make(self, path: str, key: str | None, body: object, **headers: str) -> Any:  # an answer of any shape
-        """Something new."""
+    def make(self, path: str, key: str | None, body: object, **headers: str) -> Any:
+        """Create a resource, and return its JSON."""
         answer = self.call("POST", path, key, body, **headers)
         assert answer.is_success, answer.text
         return answer.json()
 
     def settle(self, tenant: str, url: str) -> tuple[str, str]:
-        """Make a tenant with an endpoint; answers its key's secret and its endpoint's."""
+        """Create a tenant with an API key and an endpoint, and return the secrets of both."""
         self.make("/tenants", self.operator, {"id": tenant, "name": tenant})
         key = self.make("/keys", self.operator, {"name": "own", "scopes": ["admin"]}, Relay_Tenant=tenant)["secret"]
         return key, self.make("/endpoints", key, {"url": url, "name": "ledger", **UNLIMITED})["secret"]
 
     def send(self, key: str, name: str) -> httpx.Response:
-        """One event under that name."""
+        """Post an event with this idempotency key."""
         return self.call("POST", "/events", key, {"type": "order.paid", "name": name}, Idempotency_Key=name)
 
     @property
@@ -71,7 +72,7 @@ class Shard:
 def shards(
     database_server: Server, template_database: str, tmp_path: Path, request: pytest.FixtureRequest
 ) -> Iterator[tuple[Shard, Shard]]:
-    """Both, running; each has an operator."""
+    """Two running shards, each with an operator key."""
     keys = {"RELAY_SECRET_KEYS": new_key().expose()}
     (tmp_path / "one").mkdir()
     (tmp_path / "two").mkdir()
@@ -124,7 +125,7 @@ async def test_a_tenant_is_moved_with_its_keys_and_secrets_and_both_shards_verif
     assert moved.status_code == 202, moved.text
     two.send(globex, "theirs")
     await two.installation.all_closed(2, CLOSED_SECONDS)
-    # the receiver believes the signature of both shards, and each position is its own database's
+    # The receiver verifies signatures from both shards, and each shard keeps its own receipts.
     assert two.call("GET", f"/receipts/{moved.json()['receipt_id']}", acme).json()["outcome"] == "delivered"
     assert one.call("GET", f"/receipts/{before}", one.operator, Relay_Tenant=ACME).json()["outcome"] == "delivered"
     for shard in shards:
@@ -147,7 +148,7 @@ async def test_a_tenant_that_is_still_owed_something_does_not_move(
 async def test_a_tenant_whose_source_has_a_name_that_is_taken_there_does_not_move(
     shards: tuple[Shard, Shard], receiver: Receiver
 ) -> None:
-    """A source's name is unique in an installation; each shard is one."""
+    """Source names are unique within an installation, and each shard is a separate installation."""
     one, two = shards
     acme, _ = one.settle(ACME, receiver.url())
     globex, _ = two.settle(GLOBEX, receiver.url())

@@ -1,6 +1,6 @@
-"""Claims about what the systemd units start: their commands in their environments, their credentials in a folder.
+"""Run the systemd units' commands with their environments and credentials.
 
-What systemd itself forbids them is not in force here, but for one thing that a process can forbid itself.
+The units' sandboxing is not applied, except for MemoryDenyWriteExecute, which a process can enable for itself.
 """
 
 from __future__ import annotations
@@ -24,13 +24,12 @@ import ctypes, os, sys
 assert ctypes.CDLL(None).prctl({PR_SET_MDWE}, {PR_MDWE_REFUSE_EXEC_GAIN}, 0, 0, 0) == 0
 os.execv(sys.argv[1], sys.argv[1:])
 """
-"""Becomes the command that follows, for which MemoryDenyWriteExecute is in force as under systemd (Linux 6.3); what it
-starts inherits that."""
+"""Enables MemoryDenyWriteExecute as systemd does (Linux 6.3), and execs the command. Child processes inherit it."""
 
 
 @pytest.fixture
 def credentials(installation: Installation) -> Path:
-    """The folder in which systemd would put what LoadCredential names."""
+    """The directory that systemd would fill from `LoadCredential`."""
     folder = installation.folder / "credentials"
     folder.mkdir()
     (folder / "database-url").write_text(installation.environment.pop("DATABASE_URL") + "\n")
@@ -57,7 +56,7 @@ async def _deliver_one(
     assert done.returncode == 0, done.stderr
     running = _start(installation, gateway, through)
     assert _start(installation, dispatcher, through).started
-    add_endpoint(running, receiver.url().replace("127.0.0.1", "localhost"))  # a name is looked up
+    add_endpoint(running, receiver.url().replace("127.0.0.1", "localhost"))  # This exercises DNS resolution.
     assert post(running, b'{"type": "order.paid"}').status_code == 202
     await installation.all_closed(1, CLOSED_SECONDS)
 
@@ -73,5 +72,5 @@ async def test_nothing_wants_memory_that_it_writes_and_executes(
 ) -> None:
     assert {tuple(unit(name)["MemoryDenyWriteExecute"]) for name in NAMES} == {("yes",)}
     if ctypes.CDLL(None).prctl(PR_GET_MDWE, 0, 0, 0, 0) < 0:
-        pytest.skip("this kernel cannot refuse executable memory to a process")
+        pytest.skip("this kernel does not support PR_SET_MDWE")
     await _deliver_one(installation, credentials, receiver, (sys.executable, "-c", SHIM))

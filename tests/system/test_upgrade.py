@@ -1,4 +1,4 @@
-"""Claims of ``docs/upgrading.md``: who runs goes on when the database is migrated further, and who starts is strict."""
+"""As ``docs/upgrading.md`` says, running processes survive a newer migration, but old versions cannot start."""
 
 from __future__ import annotations
 

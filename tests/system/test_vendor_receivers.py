@@ -1,7 +1,7 @@
-"""Signatures, from the secret that the API shows to the library of the vendor, over real sockets.
+"""Verify Relay's signatures with the vendors' own libraries, using the secret that the API returns.
 
-Each receiver is a process around a library that nobody here wrote (`tests/support/vendors.py`): it answers 204 to what
-the library verifies and 401 to the rest, so a closed receipt is the library's word.
+Each receiver (`tests/support/vendors.py`) returns 204 if its library verifies the request, and 401 otherwise. A closed
+receipt therefore means that the library accepted the signature.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ from tests.system.conftest import Running
 DEADLINE = 60.0
 
 RETRY = {"max_attempts": 3, "base_seconds": 1.5, "max_seconds": 1.5, "window_seconds": 600}
-"""With its jitter still more than a second between two attempts, so their timestamps differ."""
+"""Attempts are more than a second apart despite the jitter, so their timestamps differ."""
 
 LIBRARIES = (RELAY_DOCUMENTED, GITHUB_DOCUMENTED, *VENDORS)
 ONE_PER_PROFILE = (RELAY_DOCUMENTED, GITHUB_DOCUMENTED, STANDARD_PYPI, STRIPE_PYPI)
@@ -54,14 +54,14 @@ each_standard_library = parametrize(library for library in LIBRARIES if library.
 
 BODY = rb"""{"b":1.0,"a":0.0,"esc":"\u001B","sl":"\/","e":1E400,"big":12345678901234567890123,"dup":1,"dup":2,
   "u":"\u00e9""" + 'é", "pretty": [\r\n\t1,\n\t2\n]\n}\n'.encode()
-"""What a second serialiser would write otherwise."""
+"""A body that would change if it were parsed and serialized again."""
 
 _numbers = count(1)
 
 
 @dataclass(frozen=True, slots=True)
 class Subscription:
-    """One endpoint of Relay's that sends to one hook, and the events that are for it alone."""
+    """An endpoint, its vendor receiver, and an event type that only this endpoint subscribes to."""
 
     running: Running
     hook: Hook
@@ -70,18 +70,18 @@ class Subscription:
 
     @property
     def secret(self) -> str:
-        """As the API showed it."""
+        """The secret that the API returned when the endpoint was created."""
         return str(self.endpoint["secret"])
 
     def post(self) -> str:
-        """Post an event; answers the id of its one delivery."""
+        """Post an event, and return the id of its only delivery."""
         answer = post(self.running.gateway, BODY, relay_event_type=self.type)
         assert answer.status_code == 202, answer.text
         (delivery,) = answer.json()["deliveries"]
         return str(delivery["id"])
 
     async def delivery(self, delivery_id: str, status: str) -> dict[str, Any]:
-        """The delivery, when it has that status."""
+        """Wait until the delivery has this status, and return it."""
 
         async def there() -> dict[str, Any]:
             with api(self.running.gateway) as client:
@@ -94,29 +94,29 @@ class Subscription:
             raise AssertionError(f"{late}; seen: {self.hook.seen()}") from None
 
     async def deliver(self) -> Seen:
-        """Post an event that the receiver is to accept; answers what it saw last."""
+        """Post an event that the receiver must accept, and return the receiver's record of it."""
         await self.delivery(self.post(), "delivered")
         return self.hook.seen()[-1]
 
     async def refused(self) -> dict[str, Any]:
-        """Post an event that the receiver is to refuse; answers the dead delivery."""
+        """Post an event that the receiver must reject, and return the dead delivery."""
         return await self.delivery(self.post(), "dead")
 
     def rotate(self) -> str:
-        """Rotate the secret; answers the new one."""
+        """Rotate the secret, and return the new one."""
         with api(self.running.gateway) as client:
             answer = client.post(f"/v1/endpoints/{self.endpoint['id']}/rotate-secret")
         assert answer.status_code == 200, answer.text
         return str(answer.json()["secret"])
 
     async def end_overlap(self) -> None:
-        """Let the overlap's end be now, as it is when its hours have passed."""
+        """Expire the previous secret now."""
         sql = "update endpoints set previous_secret_expires_at = now() where name = $1 returning 1"
         await self.running.installation.value(sql, self.endpoint["name"])
 
 
 def subscribe(running: Running, vendors: Vendors, library: Library, **fields: object) -> Subscription:
-    """An endpoint of the library's profile; its hook trusts the secret exactly as the API shows it."""
+    """Create an endpoint with the library's profile. Its receiver trusts the secret exactly as the API returns it."""
     name = f"vendor-{next(_numbers)}"
     hook = vendors.hook(library, name)
     wanted: dict[str, Any] = {"name": name, "signature": library.profile, "event_types": [f"proof.{name}"], **fields}
@@ -162,13 +162,13 @@ async def test_in_an_overlap_the_old_and_the_new_secret_verify_and_after_it_the_
 ) -> None:
     subscription = subscribe(running, vendors, library)
     new = subscription.rotate()
-    assert (await subscription.deliver()).status == 204, "the receiver still has the old secret"
+    assert (await subscription.deliver()).status == 204, "the old secret must verify during the overlap"
     subscription.hook.trust(new)
-    assert (await subscription.deliver()).status == 204, "the receiver was given the new one"
+    assert (await subscription.deliver()).status == 204, "the new secret must verify during the overlap"
     await subscription.end_overlap()
-    assert (await subscription.deliver()).status == 204, "the new one goes on"
+    assert (await subscription.deliver()).status == 204, "the new secret must verify after the overlap"
     subscription.hook.trust(subscription.secret)
-    assert (await subscription.refused())["last_error"] is not None, "the old one is worth nothing any more"
+    assert (await subscription.refused())["last_error"] is not None, "the old secret must fail after the overlap"
 
 
 @each_overlapping_library
@@ -212,7 +212,7 @@ async def test_a_retry_is_signed_anew_at_its_own_time_under_the_same_delivery_id
         if library.profile != "github":
             assert timestamp(first) <= first.at < timestamp(second) <= second.at
 
-    # before the group, in which a skip for a missing tool would not be seen as one
+    # Subscribe outside the task group, which would turn a skip for a missing tool into an error.
     subscribed = [
         (library, subscribe(running, vendors, library, retry=RETRY))
         for library in LIBRARIES
@@ -259,7 +259,7 @@ async def test_the_receiver_in_the_readme_accepts_what_relay_sends_and_nothing_e
     subscription = subscribe(running, vendors, RELAY_DOCUMENTED)
     worked: list[bytes] = []
     readme: dict[str, Any] = {"work": worked.append}
-    exec(program, readme)  # noqa: S102 - what people paste is run as they run it
+    exec(program, readme)  # noqa: S102 - runs the README's example as written
     readme["SECRET"] = subscription.secret.encode()
     headers = {name.title(): value for name, value in (await subscription.deliver()).headers.items()}
     assert [readme["receive"](headers, body) for body in (BODY, BODY, BODY + b" ")] == [204, 204, 401]
@@ -289,9 +289,9 @@ KEY = base64.b64encode(bytes(range(231, 255))).decode()
 NO_SECRETS = {
     "without the prefix": KEY,
     "with v1, pasted in": f"v1,whsec_{KEY}",
-    "in the alphabet of urls": "whsec_" + base64.urlsafe_b64encode(b"\xfb" * 24).decode(),
+    "in the URL-safe alphabet": "whsec_" + base64.urlsafe_b64encode(b"\xfb" * 24).decode(),
     "without its padding": "whsec_" + base64.b64encode(bytes(25)).decode().rstrip("="),
-    "no ASCII": "pässword",
+    "non-ASCII": "pässword",
     "nothing": "",
     "one byte": "x",
     "10 kB": "x" * 10_000,
@@ -315,7 +315,7 @@ async def test_a_secret_that_the_standards_library_would_not_take_is_refused_whe
 
 
 def timestamp(seen: Seen) -> int:
-    """When the attempt was signed, in Unix seconds."""
+    """Return the attempt's signature timestamp, in Unix seconds."""
     for name in ("relay-timestamp", "webhook-timestamp"):
         if name in seen.headers:
             return int(seen.headers[name])

@@ -1,4 +1,4 @@
-"""`relay verify` of a system that lives: always right, whatever moves meanwhile, and exact once it has come to rest."""
+"""`relay verify` passes on a system under load, and its counts are exact once the load stops."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ TIMES = 3
 
 
 def until(stopped: asyncio.Event) -> Iterator[Event]:
-    """Events without an end, until it is reached."""
+    """Yield events until `stopped` is set."""
     for event in numbered(1_000_000):
         if stopped.is_set():
             return
@@ -28,7 +28,7 @@ def until(stopped: asyncio.Event) -> Iterator[Event]:
 
 
 async def verify(installation: Installation) -> dict[str, Any]:
-    """What `relay verify` says; it must find nothing wrong."""
+    """Run `relay verify`, assert that it passes, and return its report."""
     done = await asyncio.to_thread(installation.run, "verify")
     assert (done.returncode, done.stderr) == (0, ""), f"{done.stdout}\n{done.stderr}"
     return dict(json.loads(done.stdout))
@@ -51,7 +51,7 @@ async def test_a_system_that_accepts_delivers_and_buries_is_right_whenever_it_is
         before = len(producer.accepted)
         found = await verify(installation)
         assert before <= found["events"]
-        assert found["events"] < len(producer.accepted) + 200, "it ends, although more events come all the time"
+        assert found["events"] < len(producer.accepted) + 200, "verify must finish although events keep arriving"
         counted.append(found["events"])
         await producer.has_accepted(len(producer.accepted) + 100, DEADLINE)
     assert counted == sorted(set(counted))
@@ -70,14 +70,14 @@ BURIALS: dict[str, dict[str, Any]] = {
     "/always500": {"retry": {"max_attempts": 1}},
     "/status/503": {"ack": "explicit", "retry": {"max_attempts": 1}},
 }
-"""Endpoints at which a delivery dies, each in a way of its own; behind a 410 the next one waits."""
+"""Endpoints that each dead-letter a delivery in a different way. After a 410, the next delivery stays pending."""
 
 DEAD = 2 * len(BURIALS) - 1
-"""What dies of two events."""
+"""The number of dead letters that two events produce."""
 
 
 async def test_what_was_acked_after_its_burial_is_accounted_for(installation: Installation, receiver: Receiver) -> None:
-    """Acks of dead letters of each kind: as they lie, given up, and of endpoints that were removed."""
+    """Covers dead letters that are untouched, discarded, or belong to a removed endpoint."""
     gateway = installation.gateway()
     installation.dispatcher()
     for path, fields in BURIALS.items():
@@ -85,9 +85,11 @@ async def test_what_was_acked_after_its_burial_is_accounted_for(installation: In
     removed = add_endpoint(gateway, receiver.url("/ok"), event_types=["acked"], ack="explicit")
     receipts = [post(gateway, b'{"type": "acked"}').json()["receipt_id"] for _ in range(2)]
     with api(gateway) as client:
-        await eventually(lambda: _is_dead(installation, DEAD), DEADLINE, "all that can die is dead")
+        await eventually(lambda: _is_dead(installation, DEAD), DEADLINE, "the failing deliveries are dead")
         assert client.delete(f"/v1/endpoints/{removed['id']}").is_success
-        await eventually(lambda: _is_dead(installation, DEAD + 2), DEADLINE, "the removed one's as well")
+        await eventually(
+            lambda: _is_dead(installation, DEAD + 2), DEADLINE, "the removed endpoint's deliveries are dead"
+        )
         for receipt, given_up in zip(receipts, (False, True), strict=True):
             if given_up:
                 assert client.post("/v1/dead-letters/discard", json={}).json()["count"] == len(BURIALS)

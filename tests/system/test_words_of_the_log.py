@@ -1,4 +1,4 @@
-"""Whatever real processes write at `debug` is one JSON object a line, and has no word that is not documented."""
+"""At the `debug` level, real processes log one JSON object per line, with only documented events and fields."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def assert_documented(lines: list[dict]) -> None:
 
 
 async def test_every_line_is_an_object_of_documented_words(running: Running, receiver: Receiver) -> None:
-    """The shared logs also hold whatever earlier tests caused."""
+    """The shared logs also contain lines from earlier tests."""
     gateway, dispatcher = running.installation.services
     add_endpoint(gateway, receiver.url("/ok"), name="ledger")
     add_endpoint(gateway, f"http://127.0.0.1:{free_port()}/gone", name="gone", retry={"max_attempts": 2})
