@@ -1,4 +1,4 @@
-"""What the tests of `ops/` share: the programs, and a real Relay that a real Prometheus has watched."""
+"""Fixtures for the tests of `ops/`, including a Relay that a real Prometheus monitors."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ __all__ = [
     "programs",
     "server",
     "template_database",
-]  # fixtures
+]  # Re-exported fixtures.
 
 WITHIN = 60.0
 
@@ -44,7 +44,7 @@ STRICT = {
     "allowed_ports": "*",
     "breaker_threshold": "2",
 }
-"""The dispatcher refuses what this gateway accepts: all of loopback but the one address that the receiver is at."""
+"""The dispatcher blocks all of loopback except the receiver's address. The gateway accepts all of it."""
 
 ONE_TRY = {"retry": {"max_attempts": 1, "base_seconds": 1, "max_seconds": 1, "window_seconds": 60}}
 
@@ -73,7 +73,7 @@ def watched(
     tmp_path_factory: pytest.TempPathFactory,
     request: pytest.FixtureRequest,
 ) -> Iterator[Watched]:
-    """Such a Relay, which goes on running. Nothing more happens in it."""
+    """A monitored Relay that keeps running but gets no further traffic."""
     folder = tmp_path_factory.mktemp("watched")
     with fresh_database(database_server, template_database) as dsn, Receiver() as receiver:
         for installation in ended(Installation(folder, dsn, PATIENT), request):
@@ -86,7 +86,7 @@ def watched(
 
 
 def _have_a_day(gateway: Service, receiver: Receiver) -> None:
-    """Everything that may become of an event."""
+    """Post events that cover every outcome."""
     add_endpoint(gateway, receiver.url("/ok"), name="well", event_types=["day.good"])
     add_endpoint(gateway, receiver.url("/status/404"), name="crm", event_types=["day.bad"])
     add_endpoint(gateway, receiver.url("/always500"), name="failing", event_types=["day.bad"], **ONE_TRY)

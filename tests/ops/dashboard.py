@@ -1,4 +1,4 @@
-"""Reading the dashboard: its panels, and their expressions with Grafana's variables filled in."""
+"""Read the Grafana dashboard's panels and expressions."""
 
 from __future__ import annotations
 
@@ -22,23 +22,22 @@ class Target(NamedTuple):
         return f"{self.panel}, {self.letter}"
 
     def filled_in(self, *, installation: str, rate_interval: str) -> str:
-        """The expression as Grafana sends it."""
+        """Return the expression with Grafana's variables substituted."""
         return self.expression.replace("$installation", installation).replace("$__rate_interval", rate_interval)
 
 
 def read_dashboard() -> dict[str, Any]:
-    """The dashboard's model."""
     dashboard: dict[str, Any] = json.loads(DASHBOARD.read_text())
     return dashboard
 
 
 def panels() -> list[dict[str, Any]]:
-    """Every panel but the rows' headings."""
+    """Return all panels except row headers."""
     return [panel for panel in read_dashboard()["panels"] if panel["type"] != "row"]
 
 
 def expressions() -> list[Target]:
-    """Every expression of every panel."""
+    """Return the expressions of all panels."""
     return [
         Target(panel["title"], target["refId"], target["expr"]) for panel in panels() for target in panel["targets"]
     ]

@@ -1,6 +1,4 @@
-"""Claims about Prometheus and Grafana in ``docker-compose.yml``, made without a container engine: what is mounted where
-each looks for it, and who is reached by which name.
-"""
+"""Check the mounts and networks of Prometheus and Grafana in ``docker-compose.yml``, without a container engine."""
 
 from __future__ import annotations
 
@@ -15,12 +13,12 @@ from tests.support.prometheus import CONFIGURATION, DISPATCHER, GATEWAY, RULES, 
 
 
 def service(name: str) -> dict[str, Any]:
-    """A service of the file, as compose understands it."""
+    """Return a service's resolved configuration."""
     return dict(compose()["services"][name])
 
 
 def inside(service: dict[str, Any], path: Path) -> str | None:
-    """Where a container has a file of the project; the deepest mount counts."""
+    """Return the path at which a project file is mounted in the container. The most specific mount wins."""
     places = {Path(mount["source"]): mount["target"] for mount in service["volumes"] if mount["type"] == "bind"}
     for folder in (path, *path.parents):
         if folder in places:

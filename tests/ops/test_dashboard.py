@@ -1,4 +1,4 @@
-"""Claims about the dashboard as Grafana gets it: it opens by itself, cannot be changed, and says what is normal."""
+"""Static checks of the Grafana dashboard and its provisioning."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ def test_everything_asks_the_datasource_that_is_provisioned() -> None:
 
 
 def test_no_rate_is_over_less_than_four_scrapes() -> None:
-    """Grafana makes `$__rate_interval` of what the datasource says of the scrape interval."""
+    """Grafana derives `$__rate_interval` from the datasource's scrape interval."""
     interval = read_yaml(CONFIGURATION)["global"]["scrape_interval"]
     assert _datasource()["jsonData"]["timeInterval"] == interval
     windows = {window for target in expressions() for window in re.findall(r"\[([^\]]+)\]", target.expression)}
@@ -73,7 +73,7 @@ def test_a_panel_speaks_of_series_that_there_are(target: Target) -> None:
 
 @pytest.mark.parametrize("target", expressions(), ids=str)
 def test_a_panel_shows_one_installation(target: Target) -> None:
-    """A Prometheus that watches two must not add them up."""
+    """Series from different installations must not be summed."""
     selectors = re.findall(r"\{([^{}]*)\}", target.expression)
     assert selectors
     assert all('installation="$installation"' in selector for selector in selectors)

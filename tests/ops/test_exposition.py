@@ -1,4 +1,4 @@
-"""Claims about `/metrics` of a running Relay, as those read it who wrote the formats."""
+"""Validate a running Relay's `/metrics` with Prometheus's own tools."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from tests.ops.conftest import Watched
 from tests.support.installation import TRUSTING_NOBODY
 from tests.support.programs import Programs
 
-PROMETHEUS_2 = "application/openmetrics-text;version=1.0.0,application/openmetrics-text;version=0.0.1;q=0.75,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"  # noqa: E501 - as it is sent
-PROMETHEUS_3 = "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8;q=0.6,application/openmetrics-text;version=0.0.1;q=0.5,text/plain;version=1.0.0;escaping=allow-utf-8;q=0.4,text/plain;version=0.0.4;q=0.3,*/*;q=0.2"  # noqa: E501 - as it is sent
+PROMETHEUS_2 = "application/openmetrics-text;version=1.0.0,application/openmetrics-text;version=0.0.1;q=0.75,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"  # noqa: E501 - verbatim header
+PROMETHEUS_3 = "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8;q=0.6,application/openmetrics-text;version=0.0.1;q=0.5,text/plain;version=1.0.0;escaping=allow-utf-8;q=0.4,text/plain;version=0.0.4;q=0.3,*/*;q=0.2"  # noqa: E501 - verbatim header
 
 each_process = pytest.mark.parametrize("process", Process)
 
 
 def scraped(watched: Watched, process: Process, accept: str = "") -> httpx.Response:
-    """What a process answers to who asks like that."""
+    """Fetch a process's `/metrics` with this `Accept` header."""
     service = watched.gateway if process is Process.GATEWAY else watched.dispatcher
     with httpx.Client(trust_env=False, verify=TRUSTING_NOBODY, timeout=30.0) as client:
         answer = client.get(f"{service.url}/metrics", headers={"accept": accept})

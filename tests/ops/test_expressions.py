@@ -1,6 +1,6 @@
-"""Claims about every expression of the dashboard and of the rules, asked of a real Prometheus over a real Relay.
+"""Evaluate every dashboard and rule expression in a real Prometheus that monitors a real Relay.
 
-They are asked in one test each, since such a Relay is expensive: what fails is named.
+The setup is expensive, so each test checks all expressions and lists those that fail.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ ALL_RULES = [rule for path in RULES for rule in rules_of(path)]
 
 
 def test_every_panel_shows_something(watched: Watched) -> None:
-    """A line for each expression, and not only of what is no number."""
+    """Each expression must return at least one sample that is not NaN."""
     shown = {
         str(target): watched.prometheus.query(target.filled_in(installation="compose", rate_interval="1m"), watched.at)
         for target in expressions()

@@ -1,4 +1,4 @@
-"""Claims about alerts that come when a part of Relay goes, and end when it is back, at a pace of seconds."""
+"""Alerts fire during an outage and resolve after it. The rules are sped up to take seconds."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ pytestmark = pytest.mark.slow
 
 WITHIN = 90.0
 QUICK = Pace(30, {"RelayLoopSilent": 12}, MISSED_SCRAPES)
-"""Some loops go round once a minute: they are silent for longer than that at their best."""
+"""Loops that run only once a minute exceed this threshold even when they are healthy."""
 
 OFTEN = "reporter"
-"""One that goes round every five seconds."""
+"""A loop that runs every five seconds."""
 
 EVENTS = 500
 

@@ -1,4 +1,4 @@
-"""The commands of ``docs/operations.md``, run as whoever is woken would run them."""
+"""Run the commands in ``docs/operations.md`` as an on-call engineer would."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ FENCE = re.compile(r"^<!-- run: tests/ops/test_pages\.py -->\n```sh\n(.*?)^```",
 LINES = [line for block in FENCE.findall((ROOT / PAGE).read_text()) for line in block.splitlines()]
 COMMANDS = sorted({line.partition(" #")[0].strip() for line in LINES})
 MAY_FIND_FAULTS = ("relay doctor",)
-"""Its exit code 1 says that something is wrong, and in that Relay something is."""
+"""Exit code 1 means that the command found a problem, and the monitored Relay has some."""
 
 
 def test_every_block_of_the_page_is_run() -> None:

@@ -1,7 +1,7 @@
-"""Claims about the alert rules: which there are, what each tells whoever is woken by it, and when each fires.
+"""Check which alert rules exist, how they are annotated, and when they fire.
 
-When they fire is told by promtool's own tests in `ops/prometheus/tests`; what is claimed here of those is that each
-alert has one in which it fires and one in which it does not.
+The promtool tests in `ops/prometheus/tests` cover when each alert fires. This module runs them, and checks that every
+alert has both a firing and a quiet case.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ OF_THE_CONTRACT = {
     "RelayLoopSilent": ("page", "relay_loop_last_success_timestamp_seconds", "> 300"),
     "RelayLeasesReaped": ("warn", "relay_leases_reaped_total", "> 0"),
 }
-"""What was promised: the severity, what it is about, and the threshold."""
+"""The severity, a part of the expression, and the threshold of each required alert."""
 
 each_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=ALERTS)
 each_rule = pytest.mark.parametrize(
@@ -45,7 +45,7 @@ each_rule = pytest.mark.parametrize(
 
 
 def run(programs: Programs, *words: str | Path) -> subprocess.CompletedProcess[str]:
-    """Run promtool; its status is not judged."""
+    """Run promtool without checking its exit status."""
     return subprocess.run(
         [programs.promtool, *words], cwd=OPS, capture_output=True, text=True, timeout=600, check=False
     )
@@ -64,7 +64,7 @@ def test_alerts_fire_when_they_should_and_only_then(programs: Programs, path: Pa
 
 
 def _outcomes() -> dict[str, set[bool]]:
-    """For each alert that the tests name, whether it fires in one of them, and whether it does not in one."""
+    """Return the outcomes that the promtool tests cover for each alert: True for firing, False for quiet."""
     outcomes: dict[str, set[bool]] = {}
     for test in SCENARIOS:
         for case in test["alert_rule_test"]:
@@ -77,7 +77,7 @@ def test_each_alert_is_tried_firing_and_not_firing() -> None:
 
 
 def _spoken_of(rule: dict[str, Any]) -> set[str]:
-    """The series that an alert depends on, those behind recorded ones among them."""
+    """Return the series that an alert depends on, including the inputs of recording rules."""
     recorded = {each["record"]: each["expr"] for path in RULES for each in rules_of(path) if "record" in each}
     names = series_in(rule["expr"])
     return names.union(*(series_in(recorded[name]) for name in names & recorded.keys()))
@@ -85,7 +85,7 @@ def _spoken_of(rule: dict[str, Any]) -> set[str]:
 
 @each_alert
 def test_each_alert_is_silent_where_nothing_is_told(rule: dict[str, Any]) -> None:
-    """Of Prometheus' own `up` only that of Relay's processes counts, and only where the alert is about nothing else."""
+    """`up` counts as an input only for Relay's jobs, and only if the alert uses no other series."""
     needed = _spoken_of(rule) - {"up"} or {'up{job="relay'}
     silent = [
         test
@@ -125,7 +125,6 @@ def test_a_rule_speaks_of_series_that_there_are(rule: dict[str, Any]) -> None:
 
 @each_rule
 def test_installations_are_kept_apart(rule: dict[str, Any]) -> None:
-    """What is summed or compared over instances is so within one installation."""
     expression = re.sub(r'"[^"]*"', "", rule["expr"])
     groupings = re.findall(r"\b(?:sum|max|min|count|avg)\b\s*(by\s*\([^)]*\))?", expression)
     assert all("installation" in grouping for grouping in groupings), groupings
@@ -145,7 +144,7 @@ def test_a_typo_in_a_name_would_be_found() -> None:
 
 
 def test_a_pace_shrinks_durations_and_replaces_thresholds() -> None:
-    """What tests of outages use, so that five minutes pass in seconds."""
+    """The outage tests depend on this to simulate minutes in seconds."""
     pace = Pace(60, {"RelayLoopSilent": 4})
     changed = {
         rule.get("alert"): rule for path in RULES for group in pace.rules(path)["groups"] for rule in group["rules"]
@@ -161,4 +160,4 @@ def test_no_rule_looks_at_less_than_four_scrapes_at_the_longest_interval_that_op
     assert re.search(r"\b15 ?s(econds)?\b", operations)
     windows = {window for path in RULES for rule in rules_of(path) for window in re.findall(r"\[(\w+)", rule["expr"])}
     assert windows
-    assert {window for window in windows if window.endswith("s")} == set()  # so a minute is the shortest
+    assert {window for window in windows if window.endswith("s")} == set()  # The shortest window is a minute.
