@@ -20,7 +20,7 @@ def _off() -> float:
 
 time.time = lambda: _time() + _off()
 
-from relay.app.wiring import runtime  # noqa: E402 - only now, so that whoever takes the clock takes this one
+from relay.app.wiring import runtime  # noqa: E402 - must follow the patch, so that imports see the shifted clock
 from relay.domain.runtime import Ambient  # noqa: E402 - as above
 
 _ambient = runtime.ambient
