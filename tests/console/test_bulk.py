@@ -248,7 +248,7 @@ async def test_a_discard_shows_what_is_lost_and_wants_to_hear_it(world: ConsoleW
     assert page.values("data-counted") == ["3"]
     refused = await browser.post(DISCARD, form(page))
     assert refused.status == 400
-    assert "sure-wrong" in refused.markup
+    assert "sure-error" in refused.markup
     (row,) = await world.relay.sql("select count(*) from deliveries where discarded_at is not null")
     assert row[0] == 0
     done = await browser.post(DISCARD, {**form(page), "sure": "yes"})

@@ -64,9 +64,10 @@ async def test_a_group_leads_to_its_list_and_that_to_receipts(world: ConsoleWorl
     assert listed(await browser.get(unescape(href[1]))) == [accepted["receipt_id"]]
 
 
-async def test_of_very_many_the_page_says_that_there_are_more(world: ConsoleWorld, browser: Browser) -> None:
+async def test_of_very_many_the_page_says_that_there_are_more(world: ConsoleWorld) -> None:
     state = world.relay.api.state
     state.deps = replace(state.deps, dead_letters=DeadLetters(world.relay.database, most_of_a_group=2))
+    browser = ConsoleWorld.beside(world.relay).browser()
     await world.relay.create(name="ledger")
     await world.relay.post_batch(3)
     await kill(world)
@@ -136,7 +137,7 @@ async def test_pages_lead_to_older_dead_letters_and_back(world: ConsoleWorld, br
 async def test_a_bad_filter_is_said_beside_its_field(browser: Browser, field: str, value: str) -> None:
     page = await ask(browser, **{field: value})
     assert page.status == 400
-    assert f'id="{field}-wrong"' in page.markup
+    assert f'id="{field}-error"' in page.markup
     assert value in page.markup
 
 

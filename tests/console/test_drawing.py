@@ -73,30 +73,32 @@ def picture(shown: Mapping[str, Any], tried: Mapping[str, list[dict[str, Any]]],
 def test_everything_lies_inside_of_the_picture(shown: Drawing) -> None:
     places = [*(tick.x for tick in shown.ticks), *(station.at_x for station in shown.stations)]
     places += [shown.routed_x, shown.accepted_x, shown.trunk_x, shown.closed_x, shown.now_x]
-    places += [place for lane in shown.lanes for piece in lane.pieces for place in (piece.x, piece.end)]
-    places += [sign.x for lane in shown.lanes for sign in lane.signs]
+    places += [place for swimlane in shown.swimlanes for piece in swimlane.segments for place in (piece.x, piece.end)]
+    places += [sign.x for swimlane in shown.swimlanes for sign in swimlane.markers]
     assert all(LEFT - 0.01 <= place <= RIGHT + 0.01 for place in places if place is not None)
     assert RIGHT < WIDTH
-    assert shown.lanes_end < shown.height
+    assert shown.swimlanes_end < shown.height
 
 
 @settings(max_examples=40)
 @given(pictures())
 def test_lanes_lie_below_each_other_and_what_is_theirs_lies_inside(shown: Drawing) -> None:
-    assert [lane.top for lane in shown.lanes] == [LANES_Y + LANE_HEIGHT * number for number in range(len(shown.lanes))]
-    for lane in shown.lanes:
-        highest = max((piece.height for piece in lane.pieces), default=0.0)
-        assert lane.top < lane.y - highest / 2
-        assert lane.y + highest / 2 < lane.top + LANE_HEIGHT
+    assert [swimlane.top for swimlane in shown.swimlanes] == [
+        LANES_Y + LANE_HEIGHT * number for number in range(len(shown.swimlanes))
+    ]
+    for swimlane in shown.swimlanes:
+        highest = max((piece.height for piece in swimlane.segments), default=0.0)
+        assert swimlane.top < swimlane.y - highest / 2
+        assert swimlane.y + highest / 2 < swimlane.top + LANE_HEIGHT
 
 
 @settings(max_examples=40)
 @given(pictures())
 def test_time_never_runs_back_in_a_lane(shown: Drawing) -> None:
-    for lane in shown.lanes:
-        assert all(before.x <= after.x for before, after in pairwise(lane.pieces))
-        assert all(before.x <= after.x for before, after in pairwise(lane.signs))
-        assert all(piece.width > 0 for piece in lane.pieces)
+    for swimlane in shown.swimlanes:
+        assert all(before.x <= after.x for before, after in pairwise(swimlane.segments))
+        assert all(before.x <= after.x for before, after in pairwise(swimlane.markers))
+        assert all(piece.width > 0 for piece in swimlane.segments)
 
 
 @settings(max_examples=40)
@@ -124,7 +126,7 @@ def test_ticks_are_few_and_do_not_run_into_each_other(begin: float, last: float)
 def test_what_takes_long_is_drawn_logarithmic_and_says_so(last: float, is_linear: bool) -> None:
     scale = fitting(8.9, last)
     assert scale.is_linear is is_linear
-    assert scale.words != Scale(last, is_linear=not is_linear).words
+    assert scale.label != Scale(last, is_linear=not is_linear).label
 
 
 def test_a_linear_scale_gives_equal_times_equal_room() -> None:
@@ -135,16 +137,16 @@ def test_a_linear_scale_gives_equal_times_equal_room() -> None:
 def test_two_hundred_attempts_are_no_more_than_can_be_seen() -> None:
     tried = [attempt(number, number * 9.0) for number in range(1, 1001)]
     shown = picture(receipt(delivery(status="dead", attempts=1000)), {delivery()["id"]: tried})
-    (lane,) = shown.lanes
-    assert len(lane.pieces) < 500
-    assert len(lane.signs) < 120
-    assert all(after.x - before.x >= 8.99 for before, after in pairwise(lane.signs))
+    (swimlane,) = shown.swimlanes
+    assert len(swimlane.segments) < 500
+    assert len(swimlane.markers) < 120
+    assert all(after.x - before.x >= 8.99 for before, after in pairwise(swimlane.markers))
 
 
 def test_the_phases_of_an_attempt_are_told_apart_by_their_height() -> None:
     tried = [attempt(1, 0.01, "success", status_code=200)]
-    (lane,) = picture(receipt(delivery(status="delivered")), {delivery()["id"]: tried}, 0.03).lanes
-    heights = {piece.kind: piece.height for piece in lane.pieces if piece.kind in {kind for kind, *_ in PHASES}}
+    (swimlane,) = picture(receipt(delivery(status="delivered")), {delivery()["id"]: tried}, 0.03).swimlanes
+    heights = {piece.kind: piece.height for piece in swimlane.segments if piece.kind in {kind for kind, *_ in PHASES}}
     assert sorted(heights.values()) == sorted(set(heights.values()))
     assert list(heights) == ["wait", "connect", "send", "first-byte"]
 
@@ -163,8 +165,8 @@ def test_a_dead_letter_stops_at_b3_though_the_event_has_come_there() -> None:
 def test_from_a_last_failure_to_its_dead_letter_nothing_is_drawn_as_going_on(reason: str, kind: str) -> None:
     died = (moment("B3", "dead_lettered", 900.0, "ledger"),)
     dead = receipt(delivery(status="dead", reason=reason), moments=died)
-    (lane,) = picture(dead, {delivery()["id"]: [attempt(1, 0.01)]}).lanes
-    assert lane.pieces[-1].kind == kind
+    (swimlane,) = picture(dead, {delivery()["id"]: [attempt(1, 0.01)]}).swimlanes
+    assert swimlane.segments[-1].kind == kind
 
 
 def test_what_nobody_wanted_does_not_come_to_b3() -> None:

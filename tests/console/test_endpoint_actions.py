@@ -181,7 +181,7 @@ async def test_of_github_nobody_is_told_that_two_secrets_sign(world: ConsoleWorl
 async def test_a_chats_token_is_given_and_shown_nowhere(world: ConsoleWorld, browser: Browser) -> None:
     endpoint = await world.relay.create(name="chat", url="telegram://-1001", secret=TOKEN)
     wrong = await do(browser, endpoint, "rotate", secret="not-a-token")
-    assert (wrong.status, 'id="secret-wrong"' in wrong.markup) == (422, True)
+    assert (wrong.status, 'id="secret-error"' in wrong.markup) == (422, True)
     assert "not-a-token" not in wrong.markup
     page = await do(browser, endpoint, "rotate", secret=f"2:{'b' * 35}")
     assert page.location == f"{PATH}/{endpoint['id']}?said=endpoint_token_changed"

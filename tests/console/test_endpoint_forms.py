@@ -116,7 +116,7 @@ async def test_a_form_that_is_sent_twice_makes_one_endpoint(world: ConsoleWorld,
     fields = {"name": "ledger", "url": URL}
     await browser.post(NEW, fields)
     again = await browser.post(NEW, fields)
-    assert (again.status, 'id="name-wrong"' in again.markup) == (422, True)
+    assert (again.status, 'id="name-error"' in again.markup) == (422, True)
     await only_one(world)
 
 
@@ -154,7 +154,7 @@ async def test_what_is_wrong_is_said_beside_its_field_and_nothing_is_made(
     form = await browser.get(NEW)
     page = await browser.post(NEW, fields_of(form) | {"name": "ledger", "url": URL} | fields)
     assert page.status == 422
-    assert f'id="{field}-wrong"' in page.markup
+    assert f'id="{field}-error"' in page.markup
     assert (await world.relay.get("/v1/endpoints")).json()["data"] == []
 
 
@@ -185,7 +185,7 @@ async def test_what_was_not_shown_again_is_asked_for_and_never_taken_as_it_stand
     kept = fields_of(await browser.post(NEW, fields))
     page = await browser.post(NEW, kept | {"burst": "3"})
     assert page.status == 422
-    assert all(f'id="{field}-wrong"' in page.markup for field in ("url", "headers"))
+    assert all(f'id="{field}-error"' in page.markup for field in ("url", "headers"))
     assert (await world.relay.get("/v1/endpoints")).json()["data"] == []
 
 
@@ -272,7 +272,7 @@ async def test_a_change_that_is_refused_keeps_what_was_typed_beside_what_is_wron
     page = await edit(browser, endpoint, rate_per_second="", burst="many")
     assert page.status == 422
     assert fields_of(page)["burst"] == "many"
-    assert all(f'id="{name}-wrong"' in page.markup for name in ("rate_per_second", "burst"))
+    assert all(f'id="{name}-error"' in page.markup for name in ("rate_per_second", "burst"))
 
 
 async def test_a_hostile_name_stays_text(world: ConsoleWorld, browser: Browser) -> None:
@@ -292,7 +292,7 @@ async def test_a_token_that_was_changed_beside_a_mistake_is_asked_for_again_and_
     for _ in range(2):
         assert "sesame" not in page.markup
         page = await browser.post(where, fields_of(page) | {"burst": "3"})
-        assert (page.status, 'id="url-wrong"' in page.markup) == (422, True)
+        assert (page.status, 'id="url-error"' in page.markup) == (422, True)
     await browser.post(where, fields_of(page) | {"url": url.format("newsesame")})
     assert [row["url"] for row in await world.relay.sql("select url from endpoints")] == [url.format("newsesame")]
 

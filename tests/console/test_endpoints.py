@@ -12,6 +12,8 @@ from relay.console.pages.endpoints import routes as endpoints_page
 from relay.console.pages.endpoints.view import breaker_words, success_of, why_of
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.services.endpoints.health import BreakerShown
+from relay.services.endpoints.models import EndpointShown
 from tests.console.world import Browser, ConsoleWorld, Page
 
 PATH = "/console/endpoints"
@@ -64,7 +66,7 @@ async def test_the_list_says_how_each_endpoint_does(world: ConsoleWorld, browser
     await fail(world)
     await world.relay.post_event()
     text = (await browser.get(PATH)).text
-    assert success_of(attempts=2, succeeded=1).words in text
+    assert success_of(attempts=2, succeeded=1).label in text
     assert "7.0 ms / 7.0 ms" in text
 
 
@@ -85,14 +87,14 @@ async def test_a_filter_leaves_the_endpoints_of_one_state(world: ConsoleWorld, b
     page = await browser.get(f"{PATH}?state=paused")
     assert listed(page) == [paused["id"]]
     assert page.states[0] == "warn"
-    assert page.texts("why-closed") == [why_of({"state": "paused"})]
+    assert page.texts("why-closed") == [why_of(EndpointShown.model_construct(state="paused"))]
     assert (await browser.get(f"{PATH}?state=disabled")).is_empty
 
 
 async def test_a_state_that_there_is_not_is_said_beside_its_field(browser: Browser) -> None:
     page = await browser.get(f"{PATH}?state=ajar")
     assert page.status == 400
-    assert "state-wrong" in page.markup
+    assert "state-error" in page.markup
 
 
 async def test_pages_have_every_endpoint_once(world: ConsoleWorld, browser: Browser) -> None:
@@ -144,7 +146,7 @@ async def test_an_open_breaker_is_said_in_words(world: ConsoleWorld, browser: Br
     )
     page = await detail(browser, made)
     assert (page.states[0], page.values("data-breaker")) == ("bad", ["open"])
-    assert breaker_words({"state": "open", "failures": 5}) in page.text
+    assert breaker_words(BreakerShown.model_construct(state="open", failures=5)) in page.text
     assert (await browser.get(PATH)).states[0] == "bad"
 
 
@@ -157,7 +159,7 @@ async def test_deliveries_lead_to_their_receipts_and_are_filtered_by_status(
     page = await detail(browser, made, "?status=pending")
     (only,) = set(re.findall(r'class="mono id" href="/console/receipts/(rcp_[0-9a-f]{32})"', page.markup))
     assert only == failed
-    assert "retry" in page.texts('class="said"')[0]
+    assert "retry" in page.texts('class="summary"')[0]
     assert (await detail(browser, made, "?status=dead")).is_empty
     assert (await detail(browser, made, "?status=odd")).status == 400
 

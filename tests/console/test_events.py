@@ -11,8 +11,9 @@ import pytest
 from relay.console.pages.events.routes import state_of
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.services.receipts.models import DeliveryShown, ReceiptShown
 from relay.store.journal.tail import Tail
-from tests.console.world import Browser, ConsoleWorld, Page
+from tests.console.world import Browser, ConsoleWorld, Page, parse_receipt
 from tests.store.test_endpoint_health import CLOSINGS
 
 PATH = "/console/events"
@@ -34,9 +35,9 @@ def ways(page: Page) -> dict[str, str]:
 
 def label(outcome: str | None = None, reason: str | None = None, *, dead: int = 0, waiting_for: str | None = None):
     """Return the status label of a receipt in that state."""
-    pending = {"status": "pending", "waiting_for": waiting_for}
-    deliveries = [{"status": "dead", "discarded_at": None}] * dead or [pending]
-    return state_of({"outcome": outcome, "reason": reason, "deliveries": deliveries}).words
+    pending = DeliveryShown.model_construct(status="pending", waiting_for=waiting_for)
+    deliveries = [DeliveryShown.model_construct(status="dead", discarded_at=None)] * dead or [pending]
+    return state_of(ReceiptShown.model_construct(outcome=outcome, reason=reason, deliveries=deliveries)).label
 
 
 def labels(page: Page) -> list[str]:
@@ -126,10 +127,10 @@ async def test_pages_lead_to_older_events_and_back_to_the_same_ones(world: Conso
 async def test_a_bad_filter_is_said_beside_its_field(browser: Browser, field: str, value: str, said: str) -> None:
     page = await ask(browser, **{field: value, "event_id": "kept"})
     assert page.status == 400
-    found = re.search(rf'<p class="wrong" id="{field}-wrong">([^<]+)</p>', page.markup)
+    found = re.search(rf'<p class="field-error" id="{field}-error">([^<]+)</p>', page.markup)
     assert found, page.markup
     assert said in unescape(found[1])
-    assert f"{field}-wrong" in page.markup.split(f'id="{field}"')[1].split(">")[0]
+    assert f"{field}-error" in page.markup.split(f'id="{field}"')[1].split(">")[0]
     assert 'value="kept"' in page.markup
 
 
@@ -157,7 +158,7 @@ async def test_a_type_that_is_typed_in_lists_its_events(world: ConsoleWorld, bro
 async def test_what_nobody_knows_is_said_to_be_unknown_as_text(browser: Browser, sought: str) -> None:
     page = await ask(browser, q=sought)
     assert page.status == 400
-    assert sought in page.texts('id="q-wrong"')[0]
+    assert sought in page.texts('id="q-error"')[0]
     assert HOSTILE not in page.markup
 
 
@@ -226,7 +227,7 @@ async def test_the_list_says_what_an_event_waits_for_as_its_receipt_does(
     await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, delay_seconds=delay)
     await world.relay.sql(WAITS[wait])
     receipt = (await world.relay.get(f"/v1/receipts/{accepted['receipt_id']}")).json()
-    assert state_of(receipt).words in (await browser.get(PATH)).text
+    assert state_of(parse_receipt(receipt)).label in (await browser.get(PATH)).text
 
 
 @pytest.mark.parametrize("name", ["rcp_x", "rcp_x/payload", "00000000-0000-4000-8000-000000000000"])

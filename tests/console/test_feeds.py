@@ -9,10 +9,9 @@ from typing import Any
 import pytest
 from starlette.responses import StreamingResponse
 
-from relay.console.calls import ApiRefused
 from relay.console.feeds import AWAY, Event, FeedLimits, Feeds
 from relay.store.db.errors import StoreUnavailable
-from relay.web.problems import Refused
+from relay.web.problems import ErrorCode, Refused, refuse
 from tests.api.world import DEADLINE
 from tests.support.world import real_ambient
 
@@ -187,8 +186,7 @@ async def test_a_database_that_is_away_ends_no_stream(feeds: Feeds) -> None:
 
 async def test_an_api_whose_database_is_away_ends_no_stream_either(feeds: Feeds) -> None:
     watched = Watched()
-    away = {"code": "database_unavailable", "title": "Database unavailable", "detail": "away"}
-    watched.shows(ApiRefused(503, away), "a")
+    watched.shows(refuse(ErrorCode.DATABASE_UNAVAILABLE, "away"), "a")
     lines = body(stream(feeds, watched))
     assert await heard(lines) == AWAY.written()
     assert [await heard(lines), "data: a" in await heard(lines)] == ["event: state\ndata: live\n\n", True]
@@ -254,7 +252,7 @@ async def test_who_joins_while_the_database_is_away_is_told_so(feeds: Feeds) -> 
 
 async def test_a_stream_of_what_is_gone_is_over(feeds: Feeds) -> None:
     watched = Watched()
-    watched.shows(ApiRefused(404, {"code": "not_found", "title": "Not found"}))
+    watched.shows(refuse(ErrorCode.NOT_FOUND, "gone"))
     lines = body(stream(feeds, watched))
     assert await heard(lines) == "event: over\ndata: \n\n"
     await ends(lines)

@@ -11,12 +11,17 @@ import pytest
 from relay.console.pages.overview.view import OPEN_END, overview
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.services.signals.service import SignalsShown
 from relay.web.story.limits import gate_words
 from relay.web.story.signals import NO_ROUTE, VERDICTS, letters, seconds, whole
 from tests.api.description import response_example
 from tests.console.world import Browser, ConsoleWorld
 
 SIGNALS: dict[str, Any] = response_example("read_signals")
+
+
+def view_of(document):
+    return overview(SignalsShown.model_validate(document))
 
 
 def signals(**changes: Any) -> dict[str, Any]:
@@ -29,15 +34,15 @@ def test_what_pages_is_said_first_and_named() -> None:
     told["dead_letter_inflow"]["verdict"] = told["dead_letter_inflow"]["data"][0]["verdict"] = "page"
     told["commit_latency"]["verdict"] = "warn"
     assert said(told) == [("page", "/console/dead-letters?consumer=ledger"), ("warn", "#commit")]
-    inflow, commit = overview(told).alarms
-    assert all(each in inflow.words for each in ("ledger", "7", "exhausted"))
-    assert all(each in commit.words for each in ("8.2 ms", whole(61_240)))
+    inflow, commit = view_of(told).alerts
+    assert all(each in inflow.label for each in ("ledger", "7", "exhausted"))
+    assert all(each in commit.label for each in ("8.2 ms", whole(61_240)))
 
 
 def said(told: dict[str, Any]) -> list[tuple[str, str]]:
     """Return the verdict and the link of each alert."""
     verdicts = {words: verdict for verdict, words in VERDICTS.items()}
-    return [(verdicts[each.state.words], each.url) for each in overview(told).alarms]
+    return [(verdicts[each.state.label], each.url) for each in view_of(told).alerts]
 
 
 def numbers(text: str) -> list[str]:
@@ -64,7 +69,7 @@ def test_an_oldest_receipt_that_warns_leads_to_it() -> None:
     told["oldest_open_receipt"] |= {"verdict": "warn", "seconds": 480.0}
     receipt = told["oldest_open_receipt"]["receipt_id"]
     assert said(told)[0] == ("warn", f"/console/receipts/{receipt}")
-    assert "8 min" in overview(told).alarms[0].words
+    assert "8 min" in view_of(told).alerts[0].label
 
 
 def test_an_event_that_no_endpoint_wanted_is_said_without_a_consumer() -> None:
@@ -78,9 +83,9 @@ def test_an_event_that_no_endpoint_wanted_is_said_without_a_consumer() -> None:
 def test_of_many_consumers_that_page_some_are_said_first_and_the_rest_counted() -> None:
     told = signals()
     told["dead_letter_inflow"]["data"] *= 50
-    seen = overview(told)
-    assert len(seen.alarms) < 10
-    assert len(seen.alarms) + seen.more_alarms == 50
+    seen = view_of(told)
+    assert len(seen.alerts) < 10
+    assert len(seen.alerts) + seen.more_alerts == 50
 
 
 async def test_all_that_is_normal_is_said_in_three_words(browser: Browser) -> None:
@@ -100,7 +105,7 @@ def test_a_number_of_dead_letters_is_written_out(number: float, words: str) -> N
 def test_a_number_that_is_not_counted_to_its_end_has_its_thousands_apart() -> None:
     told = signals()
     told["depth"] |= {"pending": 10_000, "dead": 10_000}
-    seen = overview(told)
+    seen = view_of(told)
     assert any(whole(10_000) in each.value != whole(10_000) for each in seen.facts)
     assert whole(10_000) in seen.waiting
 
@@ -108,9 +113,9 @@ def test_a_number_that_is_not_counted_to_its_end_has_its_thousands_apart() -> No
 @pytest.mark.parametrize("gate", ["paused", "disabled"])
 def test_a_closed_lane_names_its_endpoint_and_says_who_closed_it(gate: str) -> None:
     told = signals(closed_lanes={gate: {"lanes": 30, "first": [lane(number) for number in range(30)]}})
-    (seen,) = overview(told).gates
+    (seen,) = view_of(told).blocked
     assert (seen.first[0].name, seen.first[0].url) == ("n-0", "/console/endpoints/ep_0")
-    assert (seen.name, seen.words != gate_words("unknown")) == (gate, True)
+    assert (seen.name, seen.label != gate_words("unknown")) == (gate, True)
     assert len(seen.first) + seen.more == 30
 
 
@@ -127,11 +132,11 @@ def test_a_bars_marks_are_those_that_its_verdict_is_by(
 ) -> None:
     told = signals()
     told["dead_letter_inflow"]["data"][0] |= {"consumer": consumer, "letters": 1, "reasons": {reason: 1}}
-    (row,) = overview(told).consumers
+    (row,) = view_of(told).consumers
     bar = row.card.bar
-    assert (bar.warn and numbers(bar.warn.words), numbers(bar.page.words)) == marks
+    assert (bar.warn and numbers(bar.warn.label), numbers(bar.page.label)) == marks
     expected = [*(marks[0] or []), *marks[1]]
-    assert numbers(bar.said)[-len(expected) :] == expected
+    assert numbers(bar.summary)[-len(expected) :] == expected
 
 
 def test_an_endpoint_that_its_own_answer_disabled_is_said_first_and_one_that_a_person_paused_is_not() -> None:
@@ -148,24 +153,24 @@ def lane(number: int) -> dict[str, str]:
 
 def test_rates_come_with_a_note_that_explains_them() -> None:
     told = signals(throughput={"accepted_per_second": 12.5, "acked_per_second": 11.5})
-    notes = {each.value: each.note for each in overview(told).facts}
+    notes = {each.value: each.note for each in view_of(told).facts}
     assert notes["12.5"]
     assert notes["11.5"]
 
 
 def test_a_bar_shows_value_range_and_marks_on_one_scale() -> None:
-    bar = overview(signals()).commit.bar
+    bar = view_of(signals()).commit.bar
     assert (bar.value_at, bar.normal_at, bar.normal_width) == ("13.7%", "11.5%", "8.2%")
     assert bar.warn is not None
     assert (bar.warn.at, bar.page.at) == ("50.0%", "83.3%")
-    assert numbers(bar.said) == ["8.2", "6.9", "11.8", "30", "50"]
+    assert numbers(bar.summary) == ["8.2", "6.9", "11.8", "30", "50"]
 
 
 @pytest.mark.parametrize("age", [OPEN_END + 1, 1e9])
 def test_what_is_beyond_a_bar_is_at_its_end_and_says_so(age: float) -> None:
     told = signals()
     told["oldest_open_receipt"]["seconds"] = age
-    bar = overview(told).oldest.bar
+    bar = view_of(told).oldest.bar
     assert (bar.value_at, bar.is_beyond) == ("100.0%", True)
 
 
@@ -177,29 +182,29 @@ def test_what_is_beyond_a_bar_is_at_its_end_and_says_so(age: float) -> None:
 def test_what_is_normal_is_said_shortly(low: float, high: float, shown: list[str]) -> None:
     told = signals()
     told["dead_letter_inflow"]["data"][0]["normal"] = {"low": low, "high": high, "days": 30}
-    (row,) = overview(told).consumers
+    (row,) = view_of(told).consumers
     assert numbers(row.card.normal) == [*shown, "30"]
 
 
 def test_without_events_and_history_a_bar_has_its_marks_alone() -> None:
     told = signals()
     told["commit_latency"] |= {"p99_seconds": None, "normal": None, "verdict": "unknown"}
-    card = overview(told).commit
+    card = view_of(told).commit
     assert (card.bar.value_at, card.bar.normal_at, numbers(card.value)) == (None, None, [])
-    assert card.state.words == VERDICTS["unknown"]
+    assert card.state.label == VERDICTS["unknown"]
 
 
 def test_a_consumer_leads_to_what_waits_of_it() -> None:
     told = signals()
     told["dead_letter_inflow"]["data"][0]["consumer"] = "a&b=<c>"
-    (row,) = overview(told).consumers
+    (row,) = view_of(told).consumers
     assert row.url == "/console/dead-letters?consumer=a%26b%3D%3Cc%3E"
 
 
 def test_events_that_no_endpoint_wants_lead_to_their_own_list() -> None:
     told = signals()
     told["dead_letter_inflow"]["data"][0] |= {"consumer": None, "reasons": {"no_route": 1}}
-    (row,) = overview(told).consumers
+    (row,) = view_of(told).consumers
     assert (row.name, row.url) == (NO_ROUTE, "/console/dead-letters?reason=no_route")
 
 
@@ -207,7 +212,7 @@ def test_of_a_thousand_consumers_and_breakers_some_are_shown_and_the_rest_counte
     told = signals(open_breakers=[lane(number) for number in range(100)], open_breaker_count=1000)
     told["dead_letter_inflow"]["data"] *= 100
     told["dead_letter_inflow"]["more"] = 900
-    seen = overview(told)
+    seen = view_of(told)
     assert len(seen.consumers) + seen.more_consumers == 1000
     assert len(seen.breakers) + seen.more_breakers == 1000
     assert len(seen.consumers) < 20 > len(seen.breakers)
@@ -217,7 +222,7 @@ def test_a_look_at_another_moment_that_shows_nothing_new_is_equal() -> None:
     told = signals(at="2030-01-01T00:00:00.000Z")
     told["oldest_open_receipt"]["seconds"] += 0.01
     told["commit_latency"]["p99_seconds"] += 1e-6
-    assert overview(told) == overview(signals())
+    assert view_of(told) == view_of(signals())
 
 
 @pytest.mark.parametrize(
@@ -263,4 +268,4 @@ async def test_a_closed_lane_and_an_open_breaker_are_links_to_their_endpoints(
     await world.relay.sql("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'")
     page = await browser.get("/console/")
     assert page.markup.count(f'href="/console/endpoints/{endpoint}">ledger</a>') == 3
-    assert "paused" in page.texts('aria-labelledby="gates"')[0]
+    assert "paused" in page.texts('aria-labelledby="blocked"')[0]

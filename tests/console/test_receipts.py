@@ -15,20 +15,22 @@ from urllib.parse import quote
 import httpx
 import pytest
 
-from relay.console.calls import Api, ApiRefused
 from relay.console.feeds import _Feed
 from relay.console.pages.events.routes import OUTCOMES
-from relay.console.pages.receipts import payloads, routes
+from relay.console.pages.receipts import actions, loader, payloads, routes
 from relay.console.pages.receipts.loader import Selection, Watch
 from relay.console.pages.receipts.view import durability, redrive_button
+from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.services.context import UNAVAILABLE, Client
 from relay.web.auth.caller import ANONYMOUS
+from relay.web.problems import Refused
 from relay.web.story.limits import gate_words
 from tests.api.world import DEADLINE, World
 from tests.console.test_dead_letters import kill
 from tests.console.test_endpoint_forms import fields_of
-from tests.console.world import Browser, ConsoleWorld, Page
+from tests.console.world import Browser, ConsoleWorld, Page, parse_receipt
 from tests.support.asgi import call, served
 from tests.support.world import real_ambient
 
@@ -39,6 +41,11 @@ WHY = re.compile(r'<p class="why[^>]*>(.*?)</p>', re.DOTALL)
 
 def path(accepted: Any) -> str:
     return f"/console/receipts/{accepted['receipt_id']}"
+
+
+def watch_for(world, accepted):
+    receipt_id = ids.parse(ids.RECEIPT, accepted["receipt_id"])
+    return Watch(Client(world.relay.api.state.deps, ANONYMOUS), receipt_id, Selection(), real_ambient().monotonic)
 
 
 def why(page: Page) -> str:
@@ -52,7 +59,7 @@ def why(page: Page) -> str:
 def outcome(page: Page) -> str | None:
     """Return the outcome that the page's status label stands for, or None while the receipt is open."""
     label = page.texts('class="state ')[0]
-    return next((name for name, state in OUTCOMES.items() if state.words == label), None)
+    return next((name for name, state in OUTCOMES.items() if state.label == label), None)
 
 
 def plan_for(page: Page, consumer: str) -> str:
@@ -297,7 +304,7 @@ async def test_the_envelope_says_who_set_each_field(world: ConsoleWorld, browser
     shown = (await world.relay.get(f"/v1/receipts/{accepted['receipt_id']}")).json()
     for name in ("receipt_id", "event_id", "type", "tenant", "source", "received_at", "journal_pos", "payload_sha256"):
         assert re.search(rf">{name}</th><td class=\"mono\">{re.escape(shown[name])}</td>", page.markup), name
-    assert durability(shown) in page.text
+    assert durability(parse_receipt(shown)) in page.text
 
 
 async def post(world: World, body: bytes, content_type: str = "application/json") -> Any:
@@ -378,14 +385,14 @@ async def test_of_many_consumers_some_have_lanes_and_all_can_be_found(world: Con
         await world.relay.create(name=f"consumer-{number:02}")
     accepted = await world.relay.post_event("invoice.paid")
     page = await browser.get(path(accepted))
-    assert picture(page).count('class="lane"') == 12
-    assert page.values("data-lanes-left-out") == ["48"]
+    assert picture(page).count('class="swimlane"') == 12
+    assert page.values("data-swimlanes-left-out") == ["48"]
     assert f"{path(accepted)}?start=50#consumers" in page.values("href")
     names = set(re.findall(r"consumer=(consumer-\d\d)", page.markup))
     names |= set(re.findall(r"consumer=(consumer-\d\d)", (await browser.get(f"{path(accepted)}?start=50")).markup))
     assert len(names) == 60
     alone = await browser.get(f"{path(accepted)}?consumer=consumer-59")
-    assert picture(alone).count('class="lane"') == 1
+    assert picture(alone).count('class="swimlane"') == 1
     assert "consumer-59" in picture(alone)
 
 
@@ -563,13 +570,13 @@ async def test_what_a_discard_says_it_leaves_alone_it_does(
 ) -> None:
     """It dies while the page is being made, so the page has to name it."""
     accepted = await sent(world.relay)
-    post = Api.post
+    discard = actions.discard_dead_letters
 
-    async def dying(api: Api, *what: Any, **how: Any) -> Any:
+    async def dying(*args: Any) -> Any:
         await kill(world)
-        return await post(api, *what, **how)
+        return await discard(*args)
 
-    monkeypatch.setattr(Api, "post", dying)
+    monkeypatch.setattr(actions, "discard_dead_letters", dying)
     page = await browser.get(f"{path(accepted)}/discard")
     assert (page.values("data-affected"), page.values("data-unaffected")) == (["ledger"], [])
 
@@ -597,16 +604,15 @@ async def test_a_receipt_of_which_nothing_changes_is_told_once_and_looked_at_eve
     world: ConsoleWorld, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     accepted = await sent(world.relay)
-    api = Api(world.relay.api, ANONYMOUS)
     asked = []
-    get = Api.get
+    get = loader.get_receipt
 
-    async def counted(of: Api, address: str, *rest: Any) -> Any:
-        asked.append(address)
-        return await get(of, address, *rest)
+    async def counted(*args: Any) -> Any:
+        asked.append(args)
+        return await get(*args)
 
-    monkeypatch.setattr(Api, "get", counted)
-    watch = Watch(api, accepted["receipt_id"], Selection(), real_ambient().monotonic)
+    monkeypatch.setattr(loader, "get_receipt", counted)
+    watch = watch_for(world, accepted)
     seen = [await watch() for _ in range(100)]
     assert seen[0] is not None
     assert seen[1:] == [None] * 99
@@ -619,12 +625,12 @@ async def test_no_look_at_a_receipt_passes_for_answered_while_the_database_is_aw
     accepted = await sent(world.relay)
 
     async def away(*_: Any) -> Any:
-        raise ApiRefused(503, {"code": "database_unavailable", "title": "Database unavailable"})
+        raise Refused(UNAVAILABLE)
 
-    monkeypatch.setattr(Api, "get", away)
-    watch = Watch(Api(world.relay.api, ANONYMOUS), accepted["receipt_id"], Selection(), real_ambient().monotonic)
+    monkeypatch.setattr(loader, "get_receipt", away)
+    watch = watch_for(world, accepted)
     for _ in range(100):
-        with pytest.raises(ApiRefused):
+        with pytest.raises(Refused):
             await watch()
 
 

@@ -127,10 +127,10 @@ async def test_the_first_key_ends_letting_everybody_in_and_says_so(browser: Brow
 @pytest.mark.parametrize(
     ("fields", "said"),
     [
-        ({"scopes": "read"}, 'id="key-name-wrong"'),
-        ({"name": "x"}, 'id="key-scopes-wrong"'),
-        ({"name": "ada", "scopes": "read"}, 'id="key-name-wrong"'),
-        ({"name": "x", "scopes": "read", "source": "nobody"}, 'id="key-source-wrong"'),
+        ({"scopes": "read"}, 'id="key-name-error"'),
+        ({"name": "x"}, 'id="key-scopes-error"'),
+        ({"name": "ada", "scopes": "read"}, 'id="key-name-error"'),
+        ({"name": "x", "scopes": "read", "source": "nobody"}, 'id="key-source-error"'),
     ],
 )
 async def test_what_is_wrong_with_a_key_is_said_beside_its_field_and_what_was_typed_stays(
@@ -140,7 +140,7 @@ async def test_what_is_wrong_with_a_key_is_said_beside_its_field_and_what_was_ty
     await browser.get(KEYS)
     page = await browser.post(KEYS, fields)
     assert page.status == 422
-    assert 'class="wrong"' in page.markup
+    assert 'class="field-error"' in page.markup
     assert said in page.markup
     assert not fields.get("name") or f'value="{fields["name"]}"' in page.markup
 
@@ -269,7 +269,7 @@ async def test_a_schema_that_is_none_is_refused_and_stays_in_the_form(
 ) -> None:
     page = await (await signed_in(world, admin)).post(SCHEMAS, fields)
     assert page.status == 422
-    (error,) = page.texts('role="alert"') + page.texts('class="wrong"')
+    (error,) = page.texts('role="alert"') + page.texts('class="field-error"')
     assert error
     assert said in error
     assert fields["schema"] in page.text
@@ -443,7 +443,7 @@ async def test_a_filter_that_is_none_is_said_to_be_none(
 ) -> None:
     page = await (await signed_in(world, admin)).get(f"{AUDIT}?{urlencode(fields)}")
     assert page.status == 400
-    assert 'class="wrong"' in page.markup
+    assert 'class="field-error"' in page.markup
 
 
 # durability

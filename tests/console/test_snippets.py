@@ -18,7 +18,7 @@ _SECRET = re.compile(r'id="secret" class="mono" value="([^"]*)"')
 
 @pytest.mark.parametrize("profile", SignatureProfile)
 def test_the_snippets_of_a_profile_have_the_secret_that_is_handed_in(profile: SignatureProfile) -> None:
-    found = snippets({"signature": profile}, "whsec_own")
+    found = snippets(profile, "whsec_own")
     assert (found == []) == (profile is SignatureProfile.NONE)
     for each in found:
         assert "whsec_own" in each.text
@@ -36,7 +36,7 @@ def test_the_snippets_of_a_profile_have_the_secret_that_is_handed_in(profile: Si
     ],
 )
 def test_each_profile_has_its_own_lines(profile: str, languages: list[str], said: str) -> None:
-    found = snippets({"signature": profile})
+    found = snippets(profile)
     assert all(language in each.language for language, each in zip(languages, found, strict=True))
     for each in found:
         assert said.lower() in each.text.lower()
@@ -48,7 +48,7 @@ def test_each_profile_has_its_own_lines(profile: str, languages: list[str], said
 )
 def test_a_secret_that_could_end_the_text_around_it_is_left_out(secret: str) -> None:
     for profile in ("relay", "stripe"):
-        for each in snippets({"signature": profile}, secret):
+        for each in snippets(profile, secret):
             assert secret not in each.text
             assert BLANK in each.text
 
@@ -59,12 +59,12 @@ async def test_the_secret_stands_in_the_lines_where_it_was_made_alone(world: Con
     assert made.status == 200, made.text
     found = _SECRET.search(made.markup)
     assert found
-    assert made.text.count(found[1]) == len(snippets({"signature": "relay"}))
+    assert made.text.count(found[1]) == len(snippets("relay"))
     (endpoint,) = (await world.relay.get(ENDPOINTS)).json()["data"]
     page = await browser.get(f"{PATH}/{endpoint['id']}")
     assert found[1] not in page.markup
     assert page.text.count("compare_digest(expected, each)") == 1
-    assert page.markup.count('class="snippet"') == len(snippets({"signature": "relay"}))
+    assert page.markup.count('class="snippet"') == len(snippets("relay"))
 
 
 async def test_the_lines_of_a_rotation_have_the_new_secret(world: ConsoleWorld, browser: Browser) -> None:

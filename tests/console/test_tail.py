@@ -219,7 +219,7 @@ async def test_a_page_with_a_filter_is_told_of_what_fits_alone(world: ConsoleWor
 async def test_a_bad_filter_is_said_beside_its_field(browser: Browser) -> None:
     page = await browser.get(f"{PATH}?consumer=nobody")
     assert page.status == 400
-    assert "nobody" in page.texts('id="consumer-wrong"')[0]
+    assert "nobody" in page.texts('id="consumer-error"')[0]
     assert _LIVE.search(page.markup) is None
 
 
@@ -293,7 +293,7 @@ async def test_whoever_comes_back_is_told_how_just_the_rows_stand_that_the_page_
     await world.relay.create(name="ledger")
     await world.relay.post_batch(50)
     page = await browser.get(PATH)
-    assert f'data-most="{ON_PAGE}"' in page.markup
+    assert f'data-max-rows="{ON_PAGE}"' in page.markup
     table, last = page.markup, None
     for count in batches:
         await world.relay.post_batch(count)

@@ -21,6 +21,7 @@ from relay.console import ConsoleDeps, create_console
 from relay.console.deps import BulkLimits
 from relay.console.sessions import COOKIE
 from relay.domain.runtime import Ambient
+from relay.services.receipts.models import ReceiptShown
 from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.journal.tail import Tail
@@ -48,6 +49,11 @@ def fast_ambient() -> Ambient:
         monotonic=lambda: time.monotonic() * SPEEDUP,
         sleep=lambda seconds: asyncio.sleep(seconds / SPEEDUP),
     )
+
+
+def parse_receipt(document):
+    """Convert the API's JSON for a receipt into the service's model."""
+    return ReceiptShown.model_validate({**document, "schema_": document["schema"]})
 
 
 def text_of(markup: str) -> str:
@@ -181,14 +187,12 @@ class ConsoleWorld:
         """A console with these clocks in front of that."""
         console = create_console(
             ConsoleDeps(
-                api=relay.api,
-                prover=relay.prover,
+                services=relay.api.state.deps,
                 sessions=Sessions(relay.database),
                 requests=SignedRequests(relay.database),
                 sight=partial(see, relay.database),
                 quorum=1,
                 tail=tail or Tail(relay.database, relay.barrier),
-                health=relay.health,
                 ambient=ambient or fast_ambient(),
                 is_draining=relay.draining,
                 version="1.2.3",

@@ -20,7 +20,7 @@ from relay.services.context import UNAVAILABLE, require_quorum
 from relay.services.deps import ServiceDeps
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.authenticator import HEADERS, Proven
-from relay.web.auth.caller import SPOKEN_FOR, Caller, require
+from relay.web.auth.caller import require
 from relay.web.auth.certificates import peer_in
 from relay.web.auth.replay_guard import Once
 from relay.web.bodies import BodyReader, Intake
@@ -80,8 +80,7 @@ class AuthMiddleware:
 
     async def _authorize(self, scope: AsgiScope, required: Scope) -> Proven:
         try:
-            internal: Caller | None = scope.get(SPOKEN_FOR)
-            proven = await self._authenticate(scope) if internal is None else Proven(internal)
+            proven = await self._authenticate(scope)
             require(proven.caller, required)
             if scope["method"] not in READ_METHODS:
                 await self._once.take(proven, fingerprint(scope["path"], None, None))

@@ -271,19 +271,17 @@ def _behind_the_ingest(settings: Settings, deps: ServiceDeps, pools: _Pools, met
     api = create_api(deps, once=once, max_body_bytes=API_BODY_BYTES, exposition=metrics.exposition, version=__version__)
     if not settings.console:
         return api
-    return beneath("/console", create_console(_console_deps(settings, deps, pools, api)), api)
+    return beneath("/console", create_console(_console_deps(settings, deps, pools)), api)
 
 
-def _console_deps(settings: Settings, deps: ServiceDeps, pools: _Pools, api: ASGIApp) -> ConsoleDeps:
+def _console_deps(settings: Settings, deps: ServiceDeps, pools: _Pools) -> ConsoleDeps:
     return ConsoleDeps(
-        api=api,
-        prover=deps.prover,
+        services=deps,
         sessions=Sessions(pools.api),
         requests=SignedRequests(pools.api),
         sight=partial(see, pools.checks),
         quorum=settings.journal_quorum,
         tail=Tail(pools.api, deps.barrier),
-        health=deps.health,
         ambient=deps.ambient,
         is_draining=deps.is_draining,
         version=__version__,

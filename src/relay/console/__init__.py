@@ -1,4 +1,4 @@
-"""The web console: what Relay knows, as pages."""
+"""The web console."""
 
 from relay.console.app import create_console
 from relay.console.deps import ConsoleDeps

@@ -1,7 +1,6 @@
-"""The application: every page of the console, behind the same guard as the rest of Relay.
+"""Assemble the console application.
 
-Owns the list of rooms and what stands around them. Invariant: a request ends with a page or a file of ours, whatever
-goes wrong, and with the headers that forbid everything else.
+Every response, including an error, is a console page or asset and carries the security headers.
 """
 
 from __future__ import annotations
@@ -55,11 +54,10 @@ ROOMS = (
     tail,
     endpoints,
 )
-"""What has the routes."""
 
 
 def create_console(deps: ConsoleDeps) -> ASGIApp:
-    """The application. It serves `/console` and everything beneath it."""
+    """Create the application that serves `/console` and every path under it."""
     routes = [
         Route(PREFIX, _to_overview, methods=["GET"]),
         Route(f"{STATIC}/{{digest}}/{{name}}", serve_asset, methods=["GET"]),
@@ -82,16 +80,16 @@ async def _to_overview(_: Request) -> Response:
 
 
 async def _show_nothing(_: Visit) -> Response:
-    raise refuse(ErrorCode.NOT_FOUND, "There is no such page.")
+    raise refuse(ErrorCode.NOT_FOUND, "This page does not exist.")
 
 
 async def _show_framework_error(request: Request, error: Exception) -> Response:
-    """What the framework's routing refuses."""
+    """Render a routing error as a page."""
     assert isinstance(error, HTTPException), error
-    title, detail = "Not found", "There is no such page."
+    title, detail = "Not found", "This page does not exist."
     headers = {}
     if error.status_code == 405:
-        title, detail = "Method not allowed", "This page is not there for that."
+        title, detail = "Method not allowed", "This page does not support that HTTP method."
         headers["allow"] = ", ".join(_methods(request))
     answer = problem_page(request, request.app.state.deps, None, error.status_code, title, detail)
     answer.headers.update(headers)
@@ -99,6 +97,5 @@ async def _show_framework_error(request: Request, error: Exception) -> Response:
 
 
 def _methods(request: Request) -> list[str]:
-    """Every method for which the request's path has a page."""
     routes = [route for route in request.app.routes if isinstance(route, Route) and route.path != _ANY]
     return sorted({m for r in routes if r.matches(request.scope)[0] is not Match.NONE for m in r.methods or ()})

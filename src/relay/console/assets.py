@@ -1,7 +1,6 @@
-"""What pages load besides themselves: the style sheet and the scripts, each under a name that changes with its bytes.
+"""Serve the style sheet, scripts and icon.
 
-Owns these files and their route. They are read once, and come from here alone: pages load nothing from another host.
-Invariant: what a browser keeps under a name is what the name stands for, in every version of Relay.
+Each URL contains a digest of the file, so browsers can cache it forever. Pages load nothing from other hosts.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ _FOREVER = "public, max-age=31536000, immutable"
 
 @dataclass(frozen=True, slots=True)
 class Asset:
-    """One file: `digest` is that of its bytes."""
+    """A static file and the digest of its content."""
 
     body: bytes
     media_type: str
@@ -33,7 +32,7 @@ class Asset:
 
 @cache
 def assets() -> dict[str, Asset]:
-    """Every file, by its name."""
+    """Return all static files by name."""
     found = {}
     for each in files("relay.console").joinpath("static").iterdir():
         body = each.read_bytes()
@@ -44,13 +43,11 @@ def assets() -> dict[str, Asset]:
 
 
 def url_of(name: str) -> str:
-    """Where a browser finds that file."""
     return f"{PREFIX}/{assets()[name].digest}/{name}"
 
 
 async def serve_asset(request: Request) -> Response:
-    """The file of that name and digest. Raises `Refused` (`not_found`)."""
     asset = assets().get(request.path_params["name"])
     if asset is None or asset.digest != request.path_params["digest"]:
-        raise refuse(ErrorCode.NOT_FOUND, "there is no such file")
+        raise refuse(ErrorCode.NOT_FOUND, "This file does not exist.")
     return Response(asset.body, media_type=asset.media_type, headers={"cache-control": _FOREVER})

@@ -1,22 +1,16 @@
-"""What the console works with, handed in by the composition root.
-
-Owns the list. Invariant: no page reaches for anything that is not in it.
-"""
+"""The console's dependencies, which the application wiring provides."""
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 
-from starlette.types import ASGIApp
-
 from relay.domain.runtime import Ambient
+from relay.services.deps import ServiceDeps
 from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.journal.tail import Tail
-from relay.store.maintenance.health import Health
 from relay.store.replication.quorum import Sight
-from relay.web.auth.authenticator import Prover
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,19 +27,16 @@ class BulkLimits:
 
 @dataclass(frozen=True, slots=True)
 class ConsoleDeps:
-    """Everything that the pages use.
+    """Everything that the pages depend on.
 
-    `api` is the API's application, which pages call in this process. `is_draining` says whether this process takes no
-    more work: then streams end. `sight` looks at what the server that is written to promises and who has the journal on
-    disk, for a quorum of so many; it raises `StoreUnavailable`.
+    Streams end once `is_draining` returns true. `sight` reads the primary's replication status and raises
+    `StoreUnavailable`. `quorum` is the required number of journal copies.
     """
 
-    api: ASGIApp
-    prover: Prover
+    services: ServiceDeps
     sessions: Sessions
     requests: SignedRequests
     tail: Tail
-    health: Health
     ambient: Ambient
     sight: Callable[[], Awaitable[Sight]]
     quorum: int

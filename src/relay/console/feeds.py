@@ -1,9 +1,8 @@
-"""Live parts of pages: one look at a time for all who watch the same thing, sent as server-sent events.
+"""Stream live page updates as server-sent events (WHATWG HTML, 9.2).
 
-Owns the looking and the streams (the format: WHATWG HTML, 9.2). What is looked at is each room's. Invariants: a thing
-that many watch is looked at once, and one that nobody watches not at all; whoever cannot keep up is let go and connects
-again; a stream ends with its session, and when this process is to stop. Nothing lives here that another process would
-need: a stream that is taken up again elsewhere goes on.
+Clients that watch the same data share one polling task, which stops when the last client leaves. A client that falls
+behind is disconnected and reconnects. A stream ends with its session or when the process drains. Any process can resume
+a stream.
 """
 
 from __future__ import annotations
@@ -18,32 +17,31 @@ from typing import Any, NamedTuple
 
 from starlette.responses import StreamingResponse
 
-from relay.console.calls import ApiRefused
 from relay.domain.runtime import Ambient
 from relay.store.db.errors import StoreUnavailable
-from relay.web.problems import ErrorCode, refuse
+from relay.web.problems import ErrorCode, Refused, refuse
 
 logger = logging.getLogger(__name__)
 
 MEDIA_TYPE = "text/event-stream"
 
 MOST_STREAMS = 256
-"""How many streams one process serves. Each is a connection that stays."""
+"""Maximum number of open streams per process."""
 
 MOST_OF_A_TENANT = 64
-"""How many of them one tenant may have, so that it cannot keep the others from watching."""
+"""Prevents one tenant from using all of the streams."""
 
 PAUSE_SECONDS = 1.0
-"""How soon a stream notices that it is to end."""
+"""Maximum delay before a stream notices that it must end."""
 
 ASSURED_EVERY_SECONDS = 15.0
-"""How often a stream asks whether its session still holds, and lets a proxy see that it lives."""
+"""Interval at which a stream checks its session and sends a keepalive for proxies."""
 
 RETRY_MS = 2000
-"""What a browser waits before it connects again."""
+"""Delay before a browser reconnects."""
 
 _BEHIND = 64
-"""How many looks a listener may be behind."""
+"""Maximum number of snapshots queued for one listener."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,33 +56,31 @@ class FeedLimits:
 
 
 class Event(NamedTuple):
-    """One server-sent event; `id` is what a browser says it has seen last, empty for one that is not counted."""
+    """A server-sent event. On reconnecting, a browser sends the last non-empty `id` that it received."""
 
     name: str
     data: str
     id: str = ""
 
     def written(self) -> str:
-        """The event as it is sent."""
         lines = [f"event: {self.name}", *([f"id: {self.id}"] if self.id else ())]
         return "\n".join([*lines, *(f"data: {line}" for line in self.data.splitlines() or [""]), "", ""])
 
 
 OVER = Event("over", "")
-"""The last event of a stream: nothing more will change, or the session is over. Whoever hears it asks for the page
-again, which leads to signing in where that is needed."""
+"""The last event of a stream. The browser then reloads the page, which redirects to sign-in if the session has expired.
+"""
 
-AWAY = Event("state", "no answer from the database: what is shown is older")
+AWAY = Event("state", "database unavailable: this data may be out of date")
 BACK = Event("state", "live")
-"""Said of a live part as a whole."""
 
 _UNAVAILABLE = 503
 
 _ALIVE = Event("", "")
-"""Stands for a line that says nothing but that the stream lives."""
+"""Sent as a comment line to keep the connection open."""
 
 Look = Callable[[], Awaitable[Any]]
-"""A look at what is watched; None where there is nothing to tell."""
+"""Returns a snapshot of the watched data, or None if there is nothing to send."""
 
 
 @dataclass(eq=False)
@@ -94,7 +90,7 @@ class _Listener:
 
 
 class _Feed:
-    """What is looked at for a number of listeners."""
+    """A polling task and its listeners."""
 
     def __init__(self, look: Look, every: float, ambient: Ambient) -> None:
         self._look = look
@@ -129,14 +125,16 @@ class _Feed:
                 each.is_lost = True
 
     async def _seen(self) -> object:
-        """What a look sees; `OVER` where what is watched is gone; None also where the database does not answer, which
-        is told when it begins and ends."""
+        """Return a snapshot, `END` if the resource is gone, or None during a database outage.
+
+        Listeners are notified when an outage begins and when it ends.
+        """
         try:
             seen = await self._look()
-        except (StoreUnavailable, ApiRefused) as fault:
-            if isinstance(fault, ApiRefused) and fault.code is ErrorCode.NOT_FOUND:
+        except (StoreUnavailable, Refused) as error:
+            if isinstance(error, Refused) and error.problem.code is ErrorCode.NOT_FOUND:
                 return OVER
-            if isinstance(fault, ApiRefused) and fault.status != _UNAVAILABLE:
+            if isinstance(error, Refused) and error.problem.kind.status != _UNAVAILABLE:
                 raise
             if not self._is_away:
                 self._is_away = True
@@ -156,7 +154,7 @@ class _Feed:
 
 
 class Feeds:
-    """The feeds of one process, each under its tenant and a key that names what is looked at."""
+    """The feeds of one process, by tenant and key."""
 
     def __init__(self, ambient: Ambient, is_draining: Callable[[], bool], limits: FeedLimits | None = None) -> None:
         self._limits = limits or FeedLimits()
@@ -175,14 +173,14 @@ class Feeds:
         write: Callable[[Any], Iterable[Event]],
         still_holds: Callable[[], Awaitable[bool]],
     ) -> StreamingResponse:
-        """The answer that tells of each look which saw something new, the last one first.
+        """Return a response that streams the latest snapshot and then every change.
 
-        Who joins a feed that runs already has its looks, whatever `look` and `every` say. `write` makes events of one
-        look for this listener alone. Raises `Refused` (`overloaded`).
+        If the feed is already running, `poll` and `interval` are ignored. `write` converts a snapshot into events for
+        this listener. Raise `Refused` (`overloaded`) if too many streams are open.
         """
         limits = self._limits
         if self._streams.total() >= limits.max_streams or self._streams[tenant] >= limits.max_streams_per_tenant:
-            raise refuse(ErrorCode.OVERLOADED, "too many pages are watched live; close some")
+            raise refuse(ErrorCode.OVERLOADED, "Too many live pages are open. Close some and try again.")
 
         async def lines() -> AsyncIterator[str]:
             self._streams[tenant] += 1
@@ -192,7 +190,7 @@ class Feeds:
                     async for event in self._heard(listener, write, still_holds):
                         yield ":\n\n" if event is _ALIVE else event.written()
             finally:
-                self._streams -= Counter([tenant])  # this drops a tenant that has none left
+                self._streams -= Counter([tenant])  # Subtraction also removes tenants whose count is zero.
 
         return _response(lines())
 
@@ -238,7 +236,7 @@ class Feeds:
 
 
 def over() -> StreamingResponse:
-    """The stream of somebody who has no session: it is over."""
+    """Return a stream that ends immediately."""
 
     async def lines() -> AsyncIterator[str]:
         yield OVER.written()
@@ -247,5 +245,5 @@ def over() -> StreamingResponse:
 
 
 def _response(lines: AsyncIterator[str]) -> StreamingResponse:
-    # nginx keeps what it passes on until it has enough, unless it is told not to
+    # This header stops nginx from buffering the stream.
     return StreamingResponse(lines, media_type=MEDIA_TYPE, headers={"x-accel-buffering": "no"})

@@ -1,37 +1,40 @@
-"""What the pages with lists have in common: filters that stand in the url, and the way to older and newer pages.
+"""Filters, pagination and field errors for list and form pages.
 
-Owns the form of such urls and what is said beside a field. What a filter means and whether it is a good one is the
-API's. Pure. Invariant: a page is named by its url alone, so whoever is given one sees the same stretch of the list; and
-the way back leads to the very pages that one came by, whatever came in meanwhile.
+The URL holds the filter and the cursors of the pages visited so far. A link therefore always shows the same rows, and
+"Newer" returns to the same pages even after new rows arrive. The services validate the filters.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from typing import TypeVar, cast
 from urllib.parse import urlencode
 
 from starlette.datastructures import QueryParams
 
-from relay.console.calls import ApiRefused
-from relay.web.problems import ErrorCode
+from relay.services.fields import PageQuery
+from relay.services.parsing import parse_filter
+from relay.web.problems import ErrorCode, Refused
+
+Q = TypeVar("Q", bound=PageQuery)
 
 MOST_BACK = 20
-"""How many pages the way back has, beside the newest; an url has to stay one."""
+"""Maximum number of cursors in a URL, which limits its length."""
 
 _MOST_CHARACTERS = 300
 FROM = "from"
-"""The parameter of the pages that one came by: the only one that comes more than once."""
+"""The query parameter for cursors. It is the only one that may repeat."""
 
 
 _TIME = re.compile(r"(\d{4}-\d\d-\d\d)(?:[Tt ](\d\d:\d\d)(?::(\d\d(?:\.\d+)?))?)?", re.ASCII)
 
 
 def moment(text: str) -> str:
-    """A time as people write it, in the API's form: without an offset it is UTC, without a time the day's beginning.
+    """Complete a partial timestamp. The default offset is UTC and the default time is midnight.
 
-    What is neither stays as it is: the API says what is wrong with it.
+    Return any other text unchanged, so that the service can report the error.
     """
     found = _TIME.fullmatch(text)
     if found is None:
@@ -42,73 +45,88 @@ def moment(text: str) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Asked:
-    """What a list is asked for: the fields of its filter as they were typed, and the pages that one came by.
+    """A list's filter fields, as typed, and the cursors of the pages visited so far.
 
-    `trail` are cursors; the last one is where this page begins, without any it is the newest.
+    The last cursor selects the current page. Without one, the newest page is shown.
     """
 
     path: str
     fields: Mapping[str, str]
-    trail: tuple[str, ...] = ()
+    cursors: tuple[str, ...] = ()
     moments: frozenset[str] = frozenset()
 
     @classmethod
     def read(cls, path: str, query: QueryParams, names: Iterable[str], *, moments: Iterable[str] = ()) -> Asked:
-        """Out of an url's query. What is overlong is cut, which no filter is good with anyway."""
+        """Parse a query string. Overlong values, which are invalid anyway, are truncated."""
         fields = {name: (query.get(name) or "").strip()[:_MOST_CHARACTERS] for name in names}
-        trail = tuple(each[:_MOST_CHARACTERS] for each in query.getlist(FROM) if each)
-        return cls(path, fields, trail[-MOST_BACK:], frozenset(moments))
+        cursors = tuple(each[:_MOST_CHARACTERS] for each in query.getlist(FROM) if each)
+        return cls(path, fields, cursors[-MOST_BACK:], frozenset(moments))
 
     @property
     def given(self) -> dict[str, str]:
-        """The fields that are filled in."""
+        """Return the non-empty fields."""
         return {name: text for name, text in self.fields.items() if text}
 
     @property
     def filter(self) -> dict[str, str]:
-        """The fields in the API's form, those that are filled in."""
+        """Return the non-empty fields, with timestamps completed."""
         return {name: moment(text) if name in self.moments else text for name, text in self.given.items()}
 
-    @property
-    def query(self) -> dict[str, str | None]:
-        """What the API's list is asked with."""
-        return {**self.filter, "cursor": self.trail[-1] if self.trail else None}
+    def params(self, model: type[Q], **fixed: int) -> Q:
+        """Return the service's parameters for the current page. Raise `Refused` if the filter is invalid."""
+        return parse_filter(model, {**self.filter, "cursor": self.cursors[-1] if self.cursors else None, **fixed})
 
-    def url(self, trail: Sequence[str] = (), *, path: str | None = None, **change: str) -> str:
-        """A page of this list, or of another path with this filter."""
+    def url(self, cursors: Sequence[str] = (), *, path: str | None = None, **change: str) -> str:
+        """Return the URL of a page of this list, or of another path with the same filter."""
         fields = [(name, text) for name, text in {**self.given, **change}.items() if text]
-        query = urlencode([*fields, *((FROM, each) for each in trail[-MOST_BACK:])])
+        query = urlencode([*fields, *((FROM, each) for each in cursors[-MOST_BACK:])])
         return f"{path or self.path}?{query}" if query else path or self.path
 
-    def ways(self, next_cursor: str | None) -> Ways:
-        """Where to from this page."""
+    def links(self, next_cursor: str | None) -> Ways:
         return Ways(
-            newest=self.url() if len(self.trail) > 1 else None,
-            newer=self.url(self.trail[:-1]) if self.trail else None,
-            older=None if next_cursor is None else self.url((*self.trail, next_cursor)),
+            newest=self.url() if len(self.cursors) > 1 else None,
+            newer=self.url(self.cursors[:-1]) if self.cursors else None,
+            older=None if next_cursor is None else self.url((*self.cursors, next_cursor)),
         )
 
 
 @dataclass(frozen=True, slots=True)
 class Ways:
-    """The urls of a page's neighbours, None where there are none."""
+    """The URLs of the adjacent pages, or None if there is no such page."""
 
     newest: str | None = None
     newer: str | None = None
     older: str | None = None
 
 
-def wrong_fields(refused: ApiRefused, names: Iterable[str]) -> dict[str, str]:
-    """What the API says of the fields of a filter, by the field; what is about none of them stands under no name.
-
-    Raises it again where it is about something else than the filter.
-    """
-    if refused.code is ErrorCode.BAD_CURSOR:
-        return {"": "This page is not of this list and filter. Begin with the newest."}
-    if refused.code is not ErrorCode.BAD_FILTER:
+def wrong_fields(refused: Refused, names: Iterable[str]) -> dict[str, str]:
+    """Return filter errors by field, with general errors under "". Re-raise any other rejection."""
+    if refused.problem.code is ErrorCode.BAD_CURSOR:
+        return {"": "This page link does not match the list or its filter. Start from the first page."}
+    if refused.problem.code is not ErrorCode.BAD_FILTER:
         raise refused
-    # "name: sentence; name: sentence"; no name is followed by a colon in a sentence
+    # `filter_error` and `bad_filter` in the services format the detail as "field: message; field: message".
     begins = re.compile(rf"(?:^|; )({'|'.join(map(re.escape, names))}): ")
-    parts = begins.split(refused.detail)
-    wrong = dict(zip(parts[1::2], parts[2::2], strict=True))
-    return {**({"": parts[0]} if parts[0] else {}), **wrong}
+    parts = begins.split(refused.problem.detail)
+    errors = dict(zip(parts[1::2], parts[2::2], strict=True))
+    return {**({"": parts[0]} if parts[0] else {}), **errors}
+
+
+def form_errors(rejection: Refused, fields: Collection[str], *, nested: str = "") -> dict[str, str]:
+    """Return a form's errors by field, with general errors under "". Re-raise a rejection that the input did not cause.
+
+    `nested` is the JSON Pointer prefix of an object whose members have their own fields in the form.
+    """
+    problem = rejection.problem
+    if problem.kind.status not in {400, 409, 413, 422}:
+        raise rejection
+    listed = cast("list[dict[str, str]]", problem.extra.get("errors", [{"pointer": "", "detail": problem.detail}]))
+    errors: dict[str, str] = {}
+    for error in listed:
+        pointer, message = error["pointer"], error["detail"]
+        candidates = (each.lstrip("/").split("/")[0] for each in (pointer.removeprefix(nested), pointer))
+        name = next((each for each in candidates if each in fields), "")
+        if pointer and not name:
+            message = f"{pointer}: {message}"
+        errors[name] = f"{errors[name]}; {message}" if name in errors else message
+    return errors

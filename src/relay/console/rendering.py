@@ -1,7 +1,6 @@
-"""Pages out of templates.
+"""Render templates, escaping every value.
 
-Owns the environment of the templates and what all of them can use. Invariant: every value is text where it is placed;
-nothing but a template of our own is markup.
+Shared templates are in `templates`. A page's own templates are beside its code and are named like `events/list.html`.
 """
 
 from __future__ import annotations
@@ -11,7 +10,8 @@ from datetime import UTC, datetime
 from functools import cache
 from typing import Any
 
-from jinja2 import Environment, PackageLoader, StrictUndefined
+from jinja2 import ChoiceLoader, Environment, PackageLoader, StrictUndefined
+from pydantic import BaseModel
 
 from relay.console.assets import url_of
 from relay.web.story.signals import whole
@@ -24,13 +24,12 @@ NAVIGATION = (
     ("/console/tail", "Live tail"),
     ("/console/settings", "Settings"),
 )
-"""What every page leads to."""
 
 
 @cache
 def _environment() -> Environment:
     made = Environment(
-        loader=PackageLoader("relay.console"),
+        loader=ChoiceLoader([PackageLoader("relay.console"), PackageLoader("relay.console", "pages")]),
         autoescape=True,
         undefined=StrictUndefined,
         trim_blocks=True,
@@ -38,18 +37,27 @@ def _environment() -> Environment:
         auto_reload=False,
     )
     made.globals |= {"asset": url_of, "navigation": NAVIGATION}
-    made.filters |= {"instant": instant, "whole": whole}
+    made.filters |= {"timestamp": instant, "thousands": whole}
     return made
 
 
 def render(template: str, view: Mapping[str, Any]) -> str:
-    """The text of a template with that view. Raises `jinja2.UndefinedError` where the view lacks something."""
+    """Render a template. Raise `jinja2.UndefinedError` if it uses a missing value."""
     return _environment().get_template(template).render(view)
 
 
+def render_macro(template: str, macro: str, *args: object) -> str:
+    return str(getattr(_environment().get_template(template).module, macro)(*args))
+
+
 def instant(text: str | None) -> str:
-    """An instant of the API as a person reads it: UTC, to the millisecond."""
+    """Format an RFC 3339 timestamp in UTC, to the millisecond."""
     if text is None:
         return "\N{EN DASH}"
     at = datetime.fromisoformat(text).astimezone(UTC)
     return f"{at:%Y-%m-%d %H:%M:%S}.{at.microsecond // 1000:03d}"
+
+
+def as_json(model: BaseModel) -> dict[str, Any]:
+    """Return a service result as the API would send it, for code that is shared with the CLI."""
+    return model.model_dump(mode="json", by_alias=True)

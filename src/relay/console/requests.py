@@ -1,8 +1,7 @@
-"""One request for a page, and the answers that pages give.
+"""Wrap page handlers with authentication, form parsing and error pages.
 
-Owns the frame of every handler: who looks, what the form holds, how trouble is shown. Invariants: no handler runs for
-whoever is not signed in, none that changes something runs without its form's token; and whatever goes wrong is a page
-which says what to do.
+A handler runs only for a signed-in user, and a form submission also needs a valid CSRF token. Every error is rendered
+as a page.
 """
 
 from __future__ import annotations
@@ -10,13 +9,13 @@ from __future__ import annotations
 import logging
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, TypeVar
 from urllib.parse import parse_qs, parse_qsl, urlencode
+from uuid import UUID
 
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
-from relay.console.calls import Api, ApiRefused
 from relay.console.deps import ConsoleDeps
 from relay.console.feeds import MEDIA_TYPE, Event, Feeds, Look, over
 from relay.console.lists import FROM
@@ -32,121 +31,128 @@ from relay.console.sessions import (
     require_own_form,
 )
 from relay.domain.auth.credentials import Scope, digest_of
+from relay.services.context import Client
+from relay.services.parsing import parse_id
 from relay.store.auth.signed_requests import SignedRequest
 from relay.store.db.errors import StoreUnavailable
-from relay.web.auth.caller import Caller
+from relay.web.auth.caller import Caller, require
 from relay.web.bodies import BodyReader, Disconnected, Intake
 from relay.web.middleware import BUG, Guard
 from relay.web.problems import ErrorCode, Refused, refuse
 from relay.web.queries import require_known
+
+T = TypeVar("T")
 
 logger = logging.getLogger(__name__)
 
 SIGN_IN = "/console/sign-in"
 
 FORM_BYTES = 256 * 1024
-"""The largest form: a schema may stand in one."""
+"""Maximum size of a form, which may contain a schema."""
 
 _MOST_FIELDS = 200
 _MARK_BYTES = 32
 _ONCE = "console"
-"""What stands for the source among requests that count once. Their digests are of other things, so a source of that
-name meets none of them."""
+"""The source name under which one-time form tokens are recorded. A real source of this name has different digests."""
 
 MADE_FOR = "tenant"
-"""The parameter by which a live part says for which tenant it was made."""
+"""The query parameter that names the tenant for which a live section was rendered."""
 
 _NOT_OUR_FORM = (
-    "This form was not sent from Relay's own page in this browser, or was made while you looked at another tenant;"
-    " open the page again and repeat it."
+    "This form did not come from a Relay page in this browser, or you switched tenants after opening it. "
+    "Reload the page and try again."
 )
 _SENT_BEFORE = (
-    "This form was sent before, so nothing was done now. The first time it may have worked or failed: the audit log,"
-    " under Settings, lists what was changed. A secret is not shown again; open the page anew to try once more."
+    "This form was already submitted, so nothing was changed this time. Check the audit log under Settings to "
+    "see whether the first submission succeeded. Secrets are shown only once. To try again, reload the page."
 )
-_AWAY = "The database did not answer. Try again in a moment."
+_AWAY = "The database did not respond. Try again shortly."
 
 
 class SentBefore(Exception):
-    """A form that counts once, and came before."""
+    """A one-time form was submitted again."""
 
 
 class Form:
-    """What a form holds: every value is text, and one that was left empty is there and empty."""
+    """A submitted form. Missing fields read as empty strings."""
 
     def __init__(self, fields: Mapping[str, list[str]]) -> None:
         self._fields = fields
 
     def text(self, name: str) -> str:
-        """The field's value without space around it, empty without one."""
+        """Return a field's value without surrounding whitespace."""
         return self._fields.get(name, [""])[0].strip()
 
     def raw(self, name: str) -> str:
-        """The field's value as it came."""
         return self._fields.get(name, [""])[0]
 
     def many(self, name: str) -> list[str]:
-        """Every value under that name."""
         return list(self._fields.get(name, []))
 
+    def filled(self, *names: str) -> dict[str, str]:
+        """Return those of the named fields that are not empty."""
+        return {name: self.text(name) for name in names if self.text(name)}
+
     def has(self, name: str) -> bool:
-        """Whether a box is ticked, or a button of that name was used."""
+        """Return whether a checkbox was selected or a button was pressed."""
         return name in self._fields
 
 
 @dataclass(frozen=True, slots=True)
 class Visit:
-    """A request of somebody who may look. `api` is the API as that one reaches it."""
+    """A request from a signed-in user. `client` calls the services with that user's permissions."""
 
     request: Request
     deps: ConsoleDeps
     visitor: Visitor
     caller: Caller
-    api: Api
+    client: Client
     form: Form
 
     @property
     def is_operator(self) -> bool:
-        """Whether other tenants may be looked at."""
         return Scope.OPERATOR in self.caller.scopes
 
     @property
     def may_change(self) -> bool:
-        """Whether what changes something is offered; the API asks again."""
+        """Return whether to offer actions that change data. The services check the scope again."""
         return Scope.ADMIN in self.caller.scopes
 
     def query(self, name: str) -> str | None:
-        """A value of the url's query, None where it is not there or empty."""
+        """Return a query parameter, or None if it is missing or empty."""
         return self.request.query_params.get(name) or None
 
+    def path_id(self, prefix: str) -> UUID:
+        """Return the id in the path. Raise `Refused` (`not_found`) if it is malformed."""
+        return parse_id(prefix, self.request.path_params["id"])
+
     def page(self, template: str, *, status: int = 200, **view: object) -> Response:
-        """A whole page. `title` and what else the template asks for come in the view."""
+        """Render a full page. `view` must include `title`."""
         response = HTMLResponse(render(template, {**frame_of(self.request, self.deps, self), **view}), status)
         return self.keep(response)
 
     def say(self, path: str, code: str) -> Response:
-        """Go to a page, which says what was done."""
         return self.keep(RedirectResponse(saying(path, code), 303))
 
     def stream(self, key: Hashable, look: Look, *, every: float, write: Callable[[Any], Iterable[Event]]) -> Response:
-        """Server-sent events for as long as the session holds, see `Feeds.stream`; the key is within the tenant."""
+        """Stream events while the session is valid. `key` is scoped to the tenant. See `Feeds.stream`."""
         if self.request.method == "HEAD":
-            return over()  # nobody would hear the stream, and it would hold the connection
+            return over()  # A HEAD response has no body, and a stream would keep the connection open.
         feeds: Feeds = self.request.app.state.feeds
 
         async def still_holds() -> bool:
             try:
                 caller = (await find_visitor(self.deps, self.request)).caller
             except StoreUnavailable:
-                return True  # nothing is told meanwhile either; it is asked again
+                return True  # No data is sent during an outage, and the check is repeated later.
             return caller is not None and caller.tenant == self.caller.tenant
 
         return feeds.stream(self.caller.tenant, key, look, every=every, write=write, still_holds=still_holds)
 
     async def take_once(self) -> None:
-        """Let a form that bears a token of its own count once, wherever it comes again. Raises `SentBefore`.
+        """Raise `DuplicateSubmission` if any process has already seen the form's one-time token.
 
-        It is remembered for as long as a session lasts: the cookie that it can be sent with is older, and ends first.
+        The token is remembered for the length of a session, so it outlives any cookie that could submit it.
         """
         given = self.form.text("once")
         if not given:
@@ -157,7 +163,7 @@ class Visit:
             raise SentBefore
 
     def keep(self, response: Response) -> Response:
-        """Let a browser that has no token yet keep its own."""
+        """Set the cookie if the browser has none yet."""
         if self.visitor.is_new:
             keep_cookie(self.request, response, self.visitor.token)
         return response
@@ -167,8 +173,18 @@ Handler = Callable[[Visit], Awaitable[Response]]
 Endpoint = Callable[[Request], Awaitable[Response]]
 
 
+async def if_found(call: Awaitable[T]) -> T | None:
+    """Return the result of a service call, or None if the resource does not exist."""
+    try:
+        return await call
+    except Refused as rejection:
+        if rejection.problem.code is not ErrorCode.NOT_FOUND:
+            raise
+        return None
+
+
 def frame_of(request: Request, deps: ConsoleDeps, visit: Visit | None) -> dict[str, Any]:
-    """What the frame of every page needs; without a visit nobody is signed in."""
+    """Return the values that the page layout needs. `visit` is None if the user is not signed in."""
     caller = None if visit is None else visit.caller
     return {
         "path": request.url.path,
@@ -185,7 +201,7 @@ def frame_of(request: Request, deps: ConsoleDeps, visit: Visit | None) -> dict[s
 
 
 def guarded(endpoint: Endpoint) -> Endpoint:
-    """An endpoint whose bugs are a page, and a line of the log."""
+    """Wrap an endpoint so that an unexpected exception is logged and rendered as an error page."""
 
     async def safe(request: Request) -> Response:
         try:
@@ -200,12 +216,14 @@ def guarded(endpoint: Endpoint) -> Endpoint:
     return safe
 
 
-def visited(handler: Handler, *knows: str, is_page: bool = True, in_any_tenant: bool = False) -> Endpoint:
-    """A route's endpoint out of a handler: for whoever is signed in, with the form that came, trouble as a page.
+def visited(
+    handler: Handler, *knows: str, is_page: bool = True, form_scope: Scope = Scope.ADMIN, in_any_tenant: bool = False
+) -> Endpoint:
+    """Turn a page handler into a route endpoint.
 
-    `knows` are the parameters of its url: any other is refused, and one that comes twice, so that nothing in a url is
-    passed over. Where there is no page nothing is to be known. What is the same `in_any_tenant` takes a form that was
-    made while the session looked at another one.
+    `parameters` are the allowed query parameters. Unknown or repeated ones are rejected, unless `is_page` is false. A
+    form submission requires `form_scope`, so that a 403 takes precedence over validation errors. `in_any_tenant`
+    accepts a form that was rendered before the session switched tenants.
     """
 
     async def endpoint(request: Request) -> Response:
@@ -216,17 +234,18 @@ def visited(handler: Handler, *knows: str, is_page: bool = True, in_any_tenant: 
             return sign_in_first(request)
         if was_made_for not in {None, visitor.caller.tenant}:
             return _lead(request, _address(request))
-        visit = Visit(request, deps, visitor, visitor.caller, Api(deps.api, visitor.caller), Form({}))
-        if request.method not in {"GET", "HEAD"}:
+        visit = Visit(request, deps, visitor, visitor.caller, Client(deps.services, visitor.caller), Form({}))
+        is_submission = request.method not in {"GET", "HEAD"}
+        if is_submission:
             form = await read_form(request)
             require_own_form(request, visitor, form.text("csrf"), in_any_tenant=in_any_tenant)
-            visit = Visit(request, deps, visitor, visit.caller, visit.api, form)
+            visit = Visit(request, deps, visitor, visit.caller, visit.client, form)
         try:
             if is_page:
-                require_known(_asked(request), knows, none="this page has no filter")
+                require_known(_asked(request), knows, none="This page takes no parameters.")
+            if is_submission:
+                require(visit.caller, form_scope)
             return await handler(visit)
-        except ApiRefused as refused:
-            return problem_page(request, deps, visit, refused.status, refused.title, refused.detail)
         except Refused as refused:
             return _refusal(request, deps, visit, refused)
         except (*TROUBLES, Disconnected):
@@ -239,9 +258,9 @@ def visited(handler: Handler, *knows: str, is_page: bool = True, in_any_tenant: 
 
 
 def _without_tenant(request: Request) -> tuple[Request, str | None]:
-    """The request without the tenant that a live part of a page was made for; and that, None where it names none.
+    """Remove the tenant parameter, and return the request and the parameter's value.
 
-    A session may look at another one since: a part that was made before must not go on with that one's.
+    A live section must not continue with another tenant's data after the session switches tenants.
     """
     asked = parse_qsl(request.scope["query_string"].decode("latin-1"), keep_blank_values=True)
     tenant = next((value for name, value in asked if name == MADE_FOR), None)
@@ -260,7 +279,7 @@ def _address(request: Request) -> str:
 
 
 def _asked(request: Request) -> Iterator[str]:
-    """The parameters of the url that a page has to know, as often as they come; of pages gone by there are many."""
+    """Yield the name of each query parameter to validate. Repeated cursors count once."""
     names = [name for name, _ in request.query_params.multi_items()]
     yield from (name for name in names if name not in {SAID, FROM})
     if FROM in names:
@@ -268,41 +287,40 @@ def _asked(request: Request) -> Iterator[str]:
 
 
 def sign_in_first(request: Request) -> Response:
-    """To the page where one signs in, and from there back."""
+    """Redirect to the sign-in page, which returns to the current page afterward."""
     asked = urlencode({"next": _address(request)} if request.method == "GET" else {"said": "session_over"})
     return _lead(request, f"{SIGN_IN}?{asked}")
 
 
 def _lead(request: Request, address: str) -> Response:
-    """Lead the whole page there, whichever part of it asks; a stream ends, upon which its page asks."""
+    """Redirect the whole page, even for an htmx request. A stream ends instead, which makes its page reload."""
     if _is_stream(request):
         return over()
     if request.headers.get("hx-request"):
-        # no 401: a browser would tell of that as of a fault, and there is none
+        # Browsers would log a 401 as an error.
         return Response(headers={"hx-redirect": address})
     return RedirectResponse(address, 303)
 
 
 async def read_form(request: Request) -> Form:
-    """The body as a form. Raises `Refused`."""
+    """Parse the body as a form. Raise `Refused` if it is invalid."""
     if request.headers.get("content-type", "").partition(";")[0] != "application/x-www-form-urlencoded":
-        raise refuse(ErrorCode.CONTENT_TYPE, "a form comes as application/x-www-form-urlencoded")
+        raise refuse(ErrorCode.CONTENT_TYPE, "Send the form as application/x-www-form-urlencoded.")
     intake: Intake = request.scope[Guard.INTAKE]
     bodies: BodyReader = request.app.state.bodies
     body = await bodies.read(intake)
     try:
         fields = parse_qs(body.decode(), keep_blank_values=True, max_num_fields=_MOST_FIELDS, errors="strict")
     except ValueError:
-        raise refuse(ErrorCode.MALFORMED, "the form cannot be read") from None
+        raise refuse(ErrorCode.MALFORMED, "The form could not be parsed.") from None
     return Form(fields)
 
 
 def problem_page(
     request: Request, deps: ConsoleDeps, visit: Visit | None, status: int, title: str, detail: str
 ) -> Response:
-    """A page of what went wrong."""
     view = {**frame_of(request, deps, visit), "title": title, "status": status, "detail": detail}
-    return HTMLResponse(render("problem.html", view), status)
+    return HTMLResponse(render("error.html", view), status)
 
 
 def _refusal(request: Request, deps: ConsoleDeps, visit: Visit | None, refused: Refused) -> Response:
@@ -311,25 +329,22 @@ def _refusal(request: Request, deps: ConsoleDeps, visit: Visit | None, refused: 
 
 
 async def show_refused(request: Request, error: Exception) -> Response:
-    """What is refused before it is known who asks."""
+    """Render a rejection that occurred before the user was identified."""
     assert isinstance(error, Refused), error
     return _refusal(request, request.app.state.deps, None, error)
 
 
 async def show_away(request: Request, error: Exception) -> Response:
-    """The database does not answer."""
     logger.warning("call_failed", extra={"fields": {"detail": str(error)}})
     return problem_page(request, request.app.state.deps, None, 503, "Database unavailable", _AWAY)
 
 
 async def show_not_our_form(request: Request, _: Exception) -> Response:
-    """A form that is not this browser's."""
-    return problem_page(request, request.app.state.deps, None, 403, "Form refused", _NOT_OUR_FORM)
+    return problem_page(request, request.app.state.deps, None, 403, "Form rejected", _NOT_OUR_FORM)
 
 
 async def show_sent_before(request: Request, _: Exception) -> Response:
-    """A form that came before."""
-    return problem_page(request, request.app.state.deps, None, 409, "Sent before", _SENT_BEFORE)
+    return problem_page(request, request.app.state.deps, None, 409, "Already submitted", _SENT_BEFORE)
 
 
 TROUBLES: Mapping[Any, Callable[[Request, Exception], Awaitable[Response]]] = {
@@ -338,4 +353,3 @@ TROUBLES: Mapping[Any, Callable[[Request, Exception], Awaitable[Response]]] = {
     NotOurForm: show_not_our_form,
     SentBefore: show_sent_before,
 }
-"""Who shows what is raised."""

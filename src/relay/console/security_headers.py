@@ -1,7 +1,6 @@
-"""What every answer of the console forbids a browser.
+"""Add security headers to every console response.
 
-Owns the headers. Invariants: a page runs no script and applies no style but those of `assets`, loads nothing from
-another host, is shown inside of no other page, and is kept by nobody who may share it.
+Pages may load only the console's own assets, and cannot be framed or cached.
 """
 
 from __future__ import annotations
@@ -26,13 +25,12 @@ _KEPT_BY_NOBODY = (b"cache-control", b"no-store")
 
 
 class Forbidding:
-    """Around the console's application."""
+    """ASGI middleware that adds the security headers."""
 
     def __init__(self, app: ASGIApp) -> None:
         self._app = app
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Serve one request."""
 
         async def send_with_headers(message: Message) -> None:
             if message["type"] == "http.response.start":

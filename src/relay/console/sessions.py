@@ -1,9 +1,8 @@
-"""Who looks: the cookie of a browser, the session behind it, and the token that its forms bear.
+"""Session cookies and CSRF tokens.
 
-Owns the cookie and the judgement of a request. Whose a key is and what it may do is the credentials' matter, looked at
-anew for each request, so a revoked key ends its sessions. Invariants: nothing is changed by a request that does not
-bear the token of its own cookie, or that another origin made; a session has a token that nobody had before it was
-opened; and where nobody needs a credential, only this machine by its own name is answered.
+The session's key is checked on every request, so revoking a key ends its sessions. A form submission needs the CSRF
+token for its cookie and must come from the same origin. Signing in always issues a new session token. While no keys
+exist, the console serves only requests addressed to the local host.
 """
 
 from __future__ import annotations
@@ -25,23 +24,23 @@ from relay.web.problems import ErrorCode, Refused, refuse
 COOKIE = "relay_console"
 
 SESSION_SECONDS = 12 * 3600.0
-"""How long a session lasts: a working day, and no night."""
+"""Session lifetime, long enough for one working day."""
 
 _ENTROPY_BYTES = 32
 _FORM = "relay console form"
 _HALF = 32
-"""Digits of a form's token that say for which browser it was made; as many more say for which tenant."""
+"""A CSRF token has two parts of this length. The first is bound to the browser, and the second also to the tenant."""
 
-NO_KEY = "that is no key: one begins with rlk_, and is shown once, when it is made"
+NO_KEY = "This is not a valid API key. Keys start with rlk_ and are shown once, when they are created."
 
 
 class NotOurForm(Exception):
-    """A form that was not made for this browser, or was sent from somewhere else."""
+    """A form has the wrong CSRF token or came from another origin."""
 
 
 @dataclass(frozen=True, slots=True)
 class Visitor:
-    """Who looks. `token` is the cookie's; `caller` is None for somebody who has to sign in first."""
+    """A browser and its cookie token. `caller` is None if the user must sign in."""
 
     token: str
     is_new: bool
@@ -49,13 +48,12 @@ class Visitor:
 
     @property
     def is_anonymous(self) -> bool:
-        """Whether nobody needs a credential, so that there is no session either."""
+        """Return whether access is anonymous because no keys exist."""
         return self.caller is not None and self.caller.actor == ANONYMOUS.actor
 
     @property
     def form_token(self) -> str:
-        """What forms bear that are made for this browser, and for the tenant that it looks at: what is asked in one
-        tenant is not done in another, wherever the session has gone since."""
+        """Return the CSRF token. It is bound to the tenant, so a form cannot act on a tenant selected later."""
         tenant = "" if self.caller is None else self.caller.tenant
         return self._half(_FORM) + self._half(f"{_FORM}:{tenant}")
 
@@ -64,13 +62,13 @@ class Visitor:
 
 
 async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
-    """Whose request this is. Raises `StoreUnavailable`, and `Refused` for what may not be answered to anybody."""
+    """Identify the visitor. Raise `StoreUnavailable`, or `Refused` for an anonymous request to another hostname."""
     given = request.cookies.get(COOKIE)
     token = given or new_token(deps)
     session = None if given is None else await deps.sessions.read(given)
     try:
         if session is None:
-            caller = await deps.prover.prove_again(None, None)
+            caller = await deps.services.prover.prove_again(None, None)
         else:
             caller = await _caller_of(deps, session.secret_sha256, session.tenant)
     except Refused:
@@ -82,24 +80,23 @@ async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
 
 
 async def _caller_of(deps: ConsoleDeps, secret_sha256: bytes, tenant: str | None) -> Caller:
-    caller = await deps.prover.prove_again(secret_sha256, tenant)
+    caller = await deps.services.prover.prove_again(secret_sha256, tenant)
     require(caller, Scope.READ)
     return caller
 
 
 def new_token(deps: ConsoleDeps) -> str:
-    """A token that nobody has."""
     return urlsafe_b64encode(deps.ambient.entropy(_ENTROPY_BYTES)).rstrip(b"=").decode()
 
 
 async def open_session(deps: ConsoleDeps, key: str) -> Visitor:
-    """Sign in with a key. Raises `Refused` where it is no key or lacks the scope `read`."""
+    """Sign in with a key. Raise `Refused` if it is invalid or lacks the `read` scope."""
     try:
-        # what is in no header is in no key either
+        # Keys contain only characters that are valid in a header.
         bearer = read_bearer(b"Bearer " + key.strip().encode("ascii", "replace"))
     except Refused:
         raise refuse(ErrorCode.CREDENTIAL_INVALID, NO_KEY) from None
-    assert bearer is not None, "the header has the scheme"
+    assert bearer is not None, "the Bearer scheme was added above"
     caller = await _caller_of(deps, bearer, None)
     token = new_token(deps)
     await deps.sessions.open(token, bearer, seconds=SESSION_SECONDS)
@@ -107,7 +104,6 @@ async def open_session(deps: ConsoleDeps, key: str) -> Visitor:
 
 
 def keep_cookie(request: Request, response: Response, token: str) -> None:
-    """Have the browser keep the token, for this host's console alone."""
     response.set_cookie(
         COOKIE,
         token,
@@ -120,18 +116,19 @@ def keep_cookie(request: Request, response: Response, token: str) -> None:
 
 
 def drop_cookie(response: Response) -> None:
-    """Have the browser forget it."""
     response.delete_cookie(COOKIE, path="/console", httponly=True, samesite="lax")
 
 
 def is_https(request: Request) -> bool:
-    """Whether the browser came over TLS, to Relay itself or to what stands before it. Who lies about that to his own
-    browser gets a cookie that it does not send back."""
+    """Return whether the browser used TLS to reach Relay or its proxy.
+
+    A forged header only gives the client a cookie that its browser will not send back.
+    """
     return request.url.scheme == "https" or request.headers.get("x-forwarded-proto") == "https"
 
 
 def require_own_form(request: Request, visitor: Visitor, given: str, *, in_any_tenant: bool = False) -> None:
-    """Raises `NotOurForm` unless a form was made for this browser and sent from a page of this origin."""
+    """Raise `CsrfFailure` unless the form has this browser's token and came from the same origin."""
     part = slice(_HALF if in_any_tenant else None)
     is_ours = hmac.compare_digest(given[part].encode(), visitor.form_token[part].encode())
     if not (is_ours and is_of_own_page(dict(request.headers.raw))):

@@ -239,7 +239,7 @@ async def gives_up_what_fits(hand: Hand) -> None:
     await expect(hand.page.locator("[data-counted]")).to_have_attribute("data-counted", "1")
     await hand.page.locator("main input[name=sure]").check()
     await hand.page.locator("main form button").click()
-    await expect(hand.page.locator("#course")).to_have_attribute("data-progress", "done")
+    await expect(hand.page.locator("#job")).to_have_attribute("data-progress", "done")
     assert hand.relay.call("GET", f"/v1/receipts/{lost}")["outcome"] == "closed_incomplete"
 
 

@@ -31,7 +31,7 @@ def key(tenant: Scene) -> str:
 
 
 async def expect_progress(page: Page, state: str, done: int) -> None:
-    await expect(page.locator(f'#course[data-progress="{state}"]')).to_have_attribute("data-done", str(done))
+    await expect(page.locator(f'#job[data-progress="{state}"]')).to_have_attribute("data-done", str(done))
 
 
 async def begin(page: Page) -> None:
@@ -71,9 +71,9 @@ async def test_a_redrive_whose_step_is_not_answered_says_that_it_stands_still(
     await page.route("**/console/dead-letters/redrive", cut)
     with watch.expecting(*faults):
         await begin(page)
-        await expect(page.locator("#course .why.stopped")).to_be_visible()
+        await expect(page.locator("#job .why.stopped")).to_be_visible()
     await page.unroute("**/console/dead-letters/redrive")
-    await page.locator("#course button").click()
+    await page.locator("#job button").click()
     await expect_progress(page, "done", COUNT)
 
 
@@ -110,7 +110,7 @@ async def test_without_script_it_goes_on_by_a_button_and_stops(visitor: Visitor,
     await expect(bar).to_have_attribute("value", str(STEP))
     await page.locator("#stop").click()
     await expect_progress(page, "stopped", STEP)
-    await page.locator("#course button").click()
+    await page.locator("#job button").click()
     await expect(bar).to_have_attribute("value", str(2 * STEP))
-    await page.locator("#course button").click()
+    await page.locator("#job button").click()
     await expect_progress(page, "done", COUNT)

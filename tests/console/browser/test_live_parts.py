@@ -65,7 +65,7 @@ async def test_a_receipt_that_closed_out_of_sight_is_shown_closed_and_not_as_out
     visitor.relay.call("POST", f"/v1/receipts/{receipt}/acks", {"consumer": "payouts"})
     async with page.expect_request_finished(lambda request: request.resource_type == "xhr"):
         await put(page, in_sight=True)
-    await expect(page.locator("#story .state").first).to_have_text(OUTCOMES["delivered"].words)
+    await expect(page.locator("#story .state").first).to_have_text(OUTCOMES["delivered"].label)
     await expect(page.locator("#story")).to_have_css("opacity", "1")
 
 

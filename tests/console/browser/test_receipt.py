@@ -22,7 +22,7 @@ async def test_a_receipt_is_sent_again_in_two_clicks_and_its_page_follows_by_its
     watch, page = await visitor.opens(f"/console/receipts/{receipt}")
     await expect(page.locator("p.why")).to_contain_text("parcel.lost")
     await wait_until_live(page)
-    await page.locator("details.words summary").click()
+    await page.locator("details.timeline summary").click()
     known = scene.call("GET", f"/v1/endpoints/{scene.endpoints['ledger-writer']}")["url"]
     scene.endpoint("lost-and-found", urljoin(known, "/slow/lost?ms=1500"), event_types=["parcel.*"])
 
@@ -33,8 +33,8 @@ async def test_a_receipt_is_sent_again_in_two_clicks_and_its_page_follows_by_its
     await other.locator("main form button").click()
     await expect(other.get_by_role("status").first).to_have_text(NOTICES["redriven"])
 
-    await expect(page.locator("#story .state").first).to_have_text(OUTCOMES["delivered_after_redrive"].words)
-    await expect(page.locator("details.words table")).to_be_visible()  # it was unfolded before
+    await expect(page.locator("#story .state").first).to_have_text(OUTCOMES["delivered_after_redrive"].label)
+    await expect(page.locator("details.timeline table")).to_be_visible()  # it was unfolded before
     await expect(page.locator("svg .sign.acked")).to_have_count(2)  # the lane's, and the legend's
 
 

@@ -33,7 +33,7 @@ async def test_an_event_appears_by_itself_and_says_what_became_of_it(visitor: Vi
     receipt = visitor.relay.send("order.paid")
     shown = page.locator("#arrived tr").filter(has=page.locator(link("", receipt).strip()))
     await expect(shown).to_have_count(1)
-    await expect(shown.locator(".state")).to_have_text(OUTCOMES["delivered"].words)
+    await expect(shown.locator(".state")).to_have_text(OUTCOMES["delivered"].label)
     await expect(page.locator("#arrived tr").first.locator("a")).to_have_text(receipt)
 
 

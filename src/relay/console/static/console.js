@@ -1,20 +1,19 @@
-// What plain forms and htmx cannot: copying to the clipboard, saying whether a live part is live, and keeping one's place
-// in it. Everything works without it.
+// Progressive enhancements: copy buttons, live status and state preservation. Every page also works without JavaScript.
 document.addEventListener("click", (event) => {
   const button = event.target.closest("button[data-copy]");
   if (!button) return;
   const source = document.getElementById(button.dataset.copy);
-  // there is no clipboard for a page over plain http from another machine
+  // The clipboard API is unavailable over plain HTTP from another host.
   (navigator.clipboard?.writeText(source.value ?? source.textContent) ?? Promise.reject()).then(
     () => { button.textContent = "Copied"; },
-    () => { button.textContent = "Select it and copy it by hand"; },
+    () => { button.textContent = "Select the text to copy it"; },
   );
 });
 
 document.querySelectorAll("button[data-copy]").forEach((button) => { button.hidden = false; });
 
-// The second click of a double click would make the browser drop the first answer, and with it a secret that is shown
-// once. The form is free again after a while, for whoever broke the request off, and for whoever comes back to it.
+// A double click would make the browser drop the first response, which may contain a secret that is shown only once.
+// The form can be submitted again after a timeout, or when the user returns to the page.
 const SENDING_MS = 10000;
 const sentAt = new Map();
 document.addEventListener("submit", (event) => {
@@ -24,20 +23,20 @@ document.addEventListener("submit", (event) => {
 });
 window.addEventListener("pageshow", () => sentAt.clear());
 
-// What htmx takes for an EventSource, connected only while its page is in sight. A browser opens six connections to one
-// host, for all of its tabs: six tabs that each kept a stream would leave none for the next page.
+// An EventSource for htmx that is connected only while its tab is visible. Browsers allow six connections per host
+// across all tabs, so six open streams would block the next page load.
 class Stream extends EventTarget {
-  // the id of the last event, by url: it outlives a stream, since htmx makes a new one after a refusal
-  static #places = new Map();
+  // The last event id by URL. It is static because htmx creates a new stream after an error.
+  static #lastIds = new Map();
   #url;
   #source = null;
-  #names = new Set(["passed"]); // the tail's way to move its place without showing anything
+  #names = new Set(["passed"]); // The tail sends "passed" to advance its cursor without adding rows.
 
   constructor(url) {
     super();
     this.#url = url;
-    document.addEventListener("visibilitychange", this.#followSight);
-    this.#followSight();
+    document.addEventListener("visibilitychange", this.#syncWithVisibility);
+    this.#syncWithVisibility();
   }
 
   get readyState() { return this.#source?.readyState ?? EventSource.CONNECTING; }
@@ -45,45 +44,45 @@ class Stream extends EventTarget {
   addEventListener(name, listener) {
     super.addEventListener(name, listener);
     this.#names.add(name);
-    this.#source?.addEventListener(name, this.#pass);
+    this.#source?.addEventListener(name, this.#forward);
   }
 
   close() {
-    document.removeEventListener("visibilitychange", this.#followSight);
+    document.removeEventListener("visibilitychange", this.#syncWithVisibility);
     this.#source?.close();
   }
 
-  #followSight = () => {
+  #syncWithVisibility = () => {
     this.#source?.close();
     this.#source = document.hidden ? null : this.#connect();
   };
 
   #connect() {
     const url = new URL(this.#url, location.href);
-    if (Stream.#places.has(this.#url)) url.searchParams.set("after", Stream.#places.get(this.#url));
+    if (Stream.#lastIds.has(this.#url)) url.searchParams.set("after", Stream.#lastIds.get(this.#url));
     const source = new EventSource(url);
     source.onopen = (event) => this.onopen(event);
     source.onerror = (event) => {
       if (source.readyState === EventSource.CLOSED) this.close();
       this.onerror(event);
     };
-    for (const name of this.#names) source.addEventListener(name, this.#pass);
+    for (const name of this.#names) source.addEventListener(name, this.#forward);
     return source;
   }
 
-  #pass = ({ type, data, lastEventId }) => {
-    if (lastEventId) Stream.#places.set(this.#url, lastEventId);
+  #forward = ({ type, data, lastEventId }) => {
+    if (lastEventId) Stream.#lastIds.set(this.#url, lastEventId);
     this.dispatchEvent(new MessageEvent(type, { data, lastEventId }));
   };
 }
 htmx.createEventSource = (url) => new Stream(url);
 
-// A live part says how it stands, and is marked while what it shows may be out of date. One that has ended is complete.
+// Show each live section's connection state, and mark the section while it may be stale.
 const showState = (part, state) => {
   part.querySelector("[data-live]").textContent = state;
   part.dataset.state = ["live", "ended"].includes(state) ? state : "stale";
 };
-const states = { "htmx:sseOpen": "live", "htmx:sseError": "connecting again", "htmx:sseClose": "ended" };
+const states = { "htmx:sseOpen": "live", "htmx:sseError": "reconnecting", "htmx:sseClose": "ended" };
 for (const [name, state] of Object.entries(states)) {
   document.addEventListener(name, (event) => showState(event.target, state));
 }
@@ -91,18 +90,18 @@ document.addEventListener("htmx:sseMessage", ({ target }) => {
   if (target.matches("[data-live]")) showState(target.closest(".live-part"), target.textContent);
 });
 
-// A step that got no answer, or not that of its page, swaps nothing: it has to be said that nothing goes on by itself.
+// htmx swaps nothing after a failed request, so report that the bulk job has stopped.
 for (const name of ["htmx:responseError", "htmx:sendError", "htmx:timeout"]) {
   document.addEventListener(name, (event) => {
-    const said = event.target.closest("#course")?.querySelector(".why");
-    if (!said) return;
-    said.classList.add("stopped");
-    said.textContent = "It stands still: Relay did not answer. What was done is done; go on in a moment.";
+    const message = event.target.closest("#job")?.querySelector(".why");
+    if (!message) return;
+    message.classList.add("stopped");
+    message.textContent = "Interrupted: Relay did not respond. Completed batches are saved. Wait a moment, then continue.";
   });
 }
 
-// "Stop" stays while the steps come and go, and is told where each has come to. Once it is used no step begins by itself,
-// however long the page that it leads to takes.
+// Keep the Stop link pointed at the current progress. Once it is clicked, no further batch starts, however long the
+// next page takes to load.
 const stopLink = document.getElementById("stop");
 if (stopLink) {
   let isStopped = false;
@@ -110,17 +109,16 @@ if (stopLink) {
   document.addEventListener("submit", () => { isStopped = false; }, { capture: true });
   document.addEventListener("htmx:beforeRequest", (event) => { if (isStopped) event.preventDefault(); });
   document.addEventListener("htmx:afterSwap", () => {
-    const address = document.getElementById("course")?.dataset.stop;
+    const address = document.getElementById("job")?.dataset.stop;
     stopLink.hidden = !address;
     if (address) stopLink.href = address;
   });
 }
 
-// A receipt is told anew only when something of it changes, so the time until its next attempt is counted down here: from
-// the moment that the sentence is of, by a stopwatch, since this machine's clock may be anywhere.
-const AHEAD = /attempt is at (\S+) (\S+) UTC, (?:in [\d.]+ \w+|now)/g;
+// The server sends a receipt only when it changes, so count down to the next attempt here. Measure the time elapsed
+// since the server's timestamp, because the local clock may be wrong.
 const UNITS = [[86400, "d"], [3600, "h"], [60, "min"]];
-const inHowLong = (seconds) => {
+const relativeTime = (seconds) => {
   const [unit, name] = UNITS.find(([each]) => seconds >= 2 * each) ?? [1, "s"];
   return seconds <= 0 ? "now" : `in ${(seconds / unit).toFixed(unit === 1 ? 0 : 1)} ${name}`;
 };
@@ -129,18 +127,18 @@ const countDown = () => {
   const why = document.querySelector(".why[data-as-of]");
   if (!shownAt.has(why)) shownAt.set(why, performance.now());
   const now = Date.parse(why.dataset.asOf) + performance.now() - shownAt.get(why);
-  const said = why.textContent.replace(AHEAD, (_, day, time) =>
-    `attempt is at ${day} ${time} UTC, ${inHowLong((Date.parse(`${day}T${time}Z`) - now) / 1000)}`);
-  // whoever is copying it keeps what he has marked
-  if (said !== why.textContent && !getSelection().containsNode(why, true)) why.textContent = said;
+  // Do not disturb text that the user has selected.
+  if (getSelection().containsNode(why, true)) return;
+  for (const each of why.querySelectorAll("[data-due-at]")) {
+    each.textContent = relativeTime((Date.parse(each.dataset.dueAt) - now) / 1000);
+  }
 };
 if (document.querySelector(".live-part .why[data-as-of]")) {
   countDown();
   setInterval(countDown, 1000);
 }
 
-// A part that is made anew by itself: what was unfolded stays so, boxes stay where they were scrolled to, and whoever is
-// in it by keyboard stays where he was.
+// Preserve open details, scroll positions and keyboard focus when a live section is replaced.
 const nameOf = (each) => each.dataset.key ?? each.getAttribute("href") ?? each.getAttribute("aria-label");
 document.addEventListener("htmx:sseBeforeMessage", (event) => {
   const part = event.target;
@@ -149,38 +147,37 @@ document.addEventListener("htmx:sseBeforeMessage", (event) => {
   const open = new Map(found("details[data-key]").map((each) => [each.dataset.key, each.open]));
   const scrolled = new Map(found(".scroll[aria-label]").map((each) => [nameOf(each), each.scrollLeft]));
   const focused = part.contains(document.activeElement) ? nameOf(document.activeElement) : null;
-  // several links may lead to one place
-  const alike = () => found("a, summary, [tabindex]").filter((each) => nameOf(each) === focused);
-  const nth = alike().indexOf(document.activeElement);
+  // Several links may have the same target.
+  const sameName = () => found("a, summary, [tabindex]").filter((each) => nameOf(each) === focused);
+  const nth = sameName().indexOf(document.activeElement);
   part.addEventListener("htmx:sseMessage", () => {
     for (const each of found("details[data-key]")) each.open = open.get(each.dataset.key) ?? each.open;
     for (const each of found(".scroll[aria-label]")) each.scrollLeft = scrolled.get(nameOf(each)) ?? 0;
-    if (focused) (alike()[nth] ?? alike()[0])?.focus({ preventScroll: true });
+    if (focused) (sameName()[nth] ?? sameName()[0])?.focus({ preventScroll: true });
   }, { once: true });
 });
 
-// The live tail: new rows come into a part of the table that is not shown, and go over from there unless somebody has
-// paused. A screen reader is told how many there were, and no more often than every ten seconds.
+// The live tail. New rows arrive in a hidden tbody and move to the visible one unless the user has paused.
 const shown = document.querySelector("[data-arriving]");
 const arriving = shown && document.getElementById(shown.dataset.arriving);
 const pause = document.querySelector("button[data-pauses]");
 if (shown && arriving && pause) {
-  const told = document.querySelector("[data-told]"), count = document.querySelector("[data-count]");
-  const most = Number(shown.dataset.most);
+  const announcement = document.querySelector("[data-announcement]"), count = document.querySelector("[data-count]");
+  const maxRows = Number(shown.dataset.maxRows);
   let paused = false, held = 0, since = 0, next = 0, timer = 0;
-  const trim = (part) => { while (part.rows.length > most) part.lastElementChild.remove(); };
-  // events, not rows: one row may stand for many, and rows that are held back are trimmed too
+  const trim = (part) => { while (part.rows.length > maxRows) part.lastElementChild.remove(); };
+  // Count events, not rows: one row can summarize many events, and held rows are trimmed too.
   const counted = new WeakSet();
-  const say = () => paused ? `paused, ${held} new` : since ? `${since} new` : "";
-  // said to whoever listens every ten seconds at most; whoever looks sees the rows, or while paused their number
-  const tell = () => {
+  const statusText = () => paused ? `paused, ${held} new` : since ? `${since} new` : "";
+  // Announce new events to screen readers at most every ten seconds.
+  const announce = () => {
     timer = 0;
     next = Date.now() + 10000;
-    told.textContent = say();
+    announcement.textContent = statusText();
     since = 0;
   };
   const flush = () => {
-    // a stream that begins anew at the page's place tells of what is here already
+    // A stream that restarts from the page's cursor repeats rows that are already shown.
     for (const row of [...arriving.rows]) {
       if ([...shown.rows].some((each) => each.id === row.id)) row.remove();
       else if (!counted.has(row)) held += Number(row.dataset.events ?? 1);
@@ -194,18 +191,18 @@ if (shown && arriving && pause) {
       trim(shown);
       document.getElementById("none-yet").hidden = true;
     }
-    count.textContent = paused ? say() : "";
-    if (!timer && (since || paused)) timer = setTimeout(tell, Math.max(0, next - Date.now()));
+    count.textContent = paused ? statusText() : "";
+    if (!timer && (since || paused)) timer = setTimeout(announce, Math.max(0, next - Date.now()));
   };
   pause.parentElement.hidden = false;
   pause.addEventListener("click", () => {
     paused = !paused;
-    pause.textContent = paused ? "Continue" : "Pause";
+    pause.textContent = paused ? "Resume" : "Pause";
     next = 0;
     flush();
-    if (!paused && !timer) tell();
+    if (!paused && !timer) announce();
   });
-  // a stream that was taken up again cannot know which rows were left out here, and htmx calls a missing one an error
+  // Apply status changes by hand. A resumed stream may name rows that were trimmed, which htmx treats as an error.
   document.querySelector("[sse-swap=became]").addEventListener("htmx:sseBeforeMessage", (event) => {
     event.preventDefault();
     const changes = new DOMParser().parseFromString(event.detail.data, "text/html").body.children;

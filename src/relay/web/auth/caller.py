@@ -60,10 +60,6 @@ class Caller:
         return self.home or self.tenant
 
 
-SPOKEN_FOR = "relay.spoken_for"
-"""The key in an ASGI scope of the `Caller` whom a room of this process found itself, and speaks for. Nothing that comes
-over a socket can stand there."""
-
 ANONYMOUS = Caller("acct_default", "anonymous", "anonymous", held({Scope.OPERATOR}))
 """Everybody, as long as no credential is configured. The first migration writes both names."""
 

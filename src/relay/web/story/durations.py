@@ -1,7 +1,4 @@
-"""Times as a person reads them: how long something took, and when it happened after something else.
-
-Owns the words of a span. Invariant: a span is one number with one decimal, with its unit behind it.
-"""
+"""Format durations and timestamps."""
 
 from __future__ import annotations
 
@@ -14,11 +11,11 @@ TICKS = (
     *((_MINUTE, "1 min"), (10 * _MINUTE, "10 min"), (_HOUR, "1 h"), (10 * _HOUR, "10 h")),
     *((_DAY, "1 d"), (10 * _DAY, "10 d"), (100 * _DAY, "100 d")),
 )
-"""Round spans, in milliseconds, with their words, for a logarithmic scale."""
+"""Round durations in milliseconds and their labels, for a logarithmic axis."""
 
 
 def span(milliseconds: float) -> str:
-    """So long, in the unit that fits it."""
+    """Format a duration with one decimal and a suitable unit."""
     if milliseconds < _SECOND:
         return f"{milliseconds:.1f} ms"
     for unit, name in ((_DAY, "d"), (_HOUR, "h"), (_MINUTE, "min")):
@@ -28,15 +25,13 @@ def span(milliseconds: float) -> str:
 
 
 def between(start: datetime, end: datetime) -> float:
-    """Milliseconds from one to the other."""
     return (end - start) / timedelta(milliseconds=1)
 
 
 def read_instant(text: str) -> datetime:
-    """An instant as the API writes it."""
     return datetime.fromisoformat(text)
 
 
 def instant_words(text: str) -> str:
-    """An instant of the API as it stands in a sentence: to the second."""
+    """Format an RFC 3339 timestamp in UTC, to the second."""
     return f"{read_instant(text).astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC"

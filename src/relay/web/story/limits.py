@@ -1,7 +1,4 @@
-"""Why a lane is closed, in words.
-
-Owns the words. Works on the JSON of the API. Invariant: where only a person can help, the sentence says with what.
-"""
+"""Explain why an endpoint is blocked."""
 
 from __future__ import annotations
 
@@ -9,31 +6,29 @@ from collections.abc import Mapping
 from typing import Any
 
 PAUSED = "paused"
-"""What a delivery waits for whose endpoint a person has paused, or its own answer has disabled."""
+"""The `waiting_for` value of a delivery whose endpoint is paused or disabled."""
 
 GATES = {
-    "breaker": "attempts kept failing, so its breaker is open until a probe gets through",
-    "rate_limit": "its rate_per_second and burst are used up",
-    "retry_after": "its receiver asked for a pause",
-    "endpoint_concurrency": "its max_in_flight requests are under way",
+    "breaker": "the circuit breaker is open after repeated failures",
+    "rate_limit": "the rate limit (rate_per_second and burst) is reached",
+    "retry_after": "the endpoint asked Relay to slow down",
+    "endpoint_concurrency": "the concurrency limit (max_in_flight) is reached",
 }
 
 
 def gate_words(gate: str) -> str:
-    """What it means that this gate is closed."""
-    return GATES.get(gate, "its lane is closed")
+    return GATES.get(gate, "the endpoint is blocked")
 
 
 def lane_note(endpoint: Mapping[str, Any], resume: str) -> str | None:
-    """What keeps everything for this endpoint waiting, until when or until what is done; None if nothing does.
-    `resume` is what a person does to resume it."""
+    """Explain why deliveries to an endpoint are waiting, or return None. `resume` names the action that resumes it."""
     name = endpoint["name"]
     if endpoint["state"] == PAUSED:
-        return f"{name} is paused: it waits until {resume}"
+        return f"{name} is paused. To continue its deliveries, use {resume}"
     if endpoint["state"] == "disabled":
-        return f"{name} is disabled ({endpoint['state_reason']}): it waits until that is mended, then {resume}"
+        return f"{name} is disabled ({endpoint['state_reason']}). Fix the cause, then use {resume}"
     gate = endpoint["closed_by"]
     if gate is None:
         return None
     until = f" until {endpoint['opens_at']}" if endpoint["opens_at"] else ""
-    return f"{name} takes nothing now ({gate}: {gate_words(gate)}): it waits{until}"
+    return f"{name} is blocked by {gate}{until}: {gate_words(gate)}"

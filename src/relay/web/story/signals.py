@@ -1,8 +1,4 @@
-"""The three signals as a person reads them: their names, values, normal ranges, marks and verdicts.
-
-Owns the words that the console's overview and `relay top` share. Pure: made of the JSON of `GET /v1/signals`.
-Invariant: no verdict is made here; each is the API's.
-"""
+"""Format the three signals for the console's overview and `relay top`. The verdicts come from the API."""
 
 from __future__ import annotations
 
@@ -15,31 +11,29 @@ Json = Mapping[str, Any]
 
 COMMIT, OLDEST, NO_ROUTE = "Commit latency", "Oldest open receipt", "no route"
 
-VERDICTS = {"normal": "ok", "warn": "warning", "page": "page", "unknown": "no events"}
+VERDICTS = {"normal": "ok", "warn": "warning", "page": "critical", "unknown": "no events"}
 
 NOT_KNOWN_YET = "not known yet"
-"""Of what is normal, before there are enough days."""
+"""Shown in place of the normal range until there is enough data."""
 
 
 def whole(number: float) -> str:
-    """A count, with its thousands apart."""
+    """Format a count with thousands separators."""
     return f"{number:,.0f}".replace(",", "\N{NARROW NO-BREAK SPACE}")
 
 
 def seconds(value: float) -> str:
-    """A time as it is shown: in its unit, and whole where nobody cares for more."""
+    """Format a duration, omitting decimals that add nothing."""
     if value == 0 or 1.0 <= value < 120.0:
         return f"{value:.0f} s"
     return span(value * 1000).replace(".0 ", " ")
 
 
 def letters(value: float) -> str:
-    """A number of dead letters."""
     return whole(value) if value == int(value) else f"{value:.1f}"
 
 
 def normal_range(normal: Json, words: Callable[[float], str]) -> str:
-    """Between which values a signal usually lies."""
     low, high = words(normal["low"]), words(normal["high"])
     if low == high:
         return low
@@ -47,7 +41,7 @@ def normal_range(normal: Json, words: Callable[[float], str]) -> str:
 
 
 def inflow_marks(row: Json, marks: Json) -> Json:
-    """Any event that no endpoint wanted pages, and any address that was refused warns."""
+    """Return a row's thresholds. One unrouted event is critical, and one blocked address is a warning."""
     if row["consumer"] is None:
         return {"warn": None, "page": 1.0}
     return {**marks, "warn": 1.0} if "refused" in row["reasons"] else marks

@@ -1,8 +1,4 @@
-"""An event's way through the four boundaries: which it has passed, when, and where it stopped.
-
-Owns that judgement, and which consumers get a lane. Pure. Invariant: there are always four, in their order; one that
-stopped anything says how much.
-"""
+"""Determine which of the four stages an event has passed, when, and where it stopped."""
 
 from __future__ import annotations
 
@@ -17,13 +13,13 @@ from relay.web.story.durations import span
 Json = Mapping[str, Any]
 
 MOST_LANES = 12
-"""Consumers that get a lane; of more the rest is counted."""
+"""Maximum number of deliveries that get a timeline. The rest are counted."""
 
 _RANK = {"dead": 0, "pending": 1, "in_flight": 2}
 
 
 class Passage(Enum):
-    """What a boundary did with the event."""
+    """The status of an event at one stage."""
 
     PASSED = auto()
     STOPPED = auto()
@@ -32,9 +28,9 @@ class Passage(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Boundary:
-    """One of the four: `code` B1 to B4, its name, and in a few words when the event passed, or how far it is.
+    """One of the stages B1 to B4, with a short summary of the event's progress.
 
-    `at_ms` is when it passed, in milliseconds since the request, where that is on record.
+    `at_ms` is when the event passed it, in milliseconds since the request, if that was recorded.
     """
 
     code: str
@@ -45,7 +41,7 @@ class Boundary:
 
 
 def boundaries(receipt: Json) -> tuple[Boundary, ...]:
-    """All four."""
+    """Return all four stages in order."""
     at = {entry["what"]: float(entry["at_ms"]) for entry in reversed(receipt["timeline"])}
     return tuple(_boundaries(receipt, at))
 
@@ -86,29 +82,29 @@ def _proof(receipt: Json, closed: float | None, dead: int) -> Boundary:
 
 
 def is_dead(delivery: Json) -> bool:
-    """Whether it is a dead letter that waits for a person: nobody gave it up."""
+    """Return whether the delivery is a dead letter that has not been discarded."""
     return bool(delivery["status"] == "dead" and not delivery.get("discarded_at"))
 
 
 def has_no_endpoint(delivery: Json) -> bool:
-    """Whether its endpoint was removed, so that it cannot be sent again, whatever it died of."""
+    """Return whether the delivery's endpoint was removed, which rules out a re-drive."""
     return bool(delivery["endpoint_state"] == "removed")
 
 
 def is_missing(delivery: Json) -> bool:
-    """Whether it is still owed: neither acked nor given up."""
+    """Return whether the delivery is neither acknowledged nor discarded."""
     return bool(delivery["status"] != "delivered" and not delivery.get("discarded_at"))
 
 
 def with_lanes(receipt: Json) -> list[Json]:
-    """The deliveries that get a lane: what is missing goes first, dead letters before what still moves."""
+    """Return the deliveries that get a timeline."""
     return missing_first(receipt["deliveries"])[:MOST_LANES]
 
 
 def missing_first(deliveries: Iterable[Json]) -> list[Json]:
-    """Deliveries in the order in which they are told."""
-    return sorted(deliveries, key=_rank)
+    """Sort deliveries: dead letters, then pending, then in flight, then delivered."""
+    return sorted(deliveries, key=lambda delivery: status_rank(delivery["status"]))
 
 
-def _rank(delivery: Json) -> int:
-    return _RANK.get(delivery["status"], 3)
+def status_rank(status: str) -> int:
+    return _RANK.get(status, 3)

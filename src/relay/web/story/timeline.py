@@ -1,8 +1,6 @@
-"""One consumer's part of an event's story: what happened and what it waited for, in order of time.
+"""Build a delivery's timeline of attempts and waits.
 
-Owns the steps of a lane. Pure: made of the JSON of the API, with times in milliseconds since the request reached the
-gateway. Invariant: a lane's steps never run backwards, even where two clocks disagree, and nothing is told that was not
-recorded.
+Times are in milliseconds since the request reached the gateway. Steps never go backward, even if clocks disagree.
 """
 
 from __future__ import annotations
@@ -20,28 +18,28 @@ Json = Mapping[str, Any]
 
 
 class Line(StrEnum):
-    """How time passed."""
+    """The state of a delivery during a period of time."""
 
     NOTHING = "nothing"
-    ON_ITS_WAY = "on its way"
+    ON_ITS_WAY = "in progress"
     BACKOFF = "backoff"
-    GATE = "behind a gate"
-    AWAITED = "until its ack"
+    GATE = "endpoint blocked"
+    AWAITED = "waiting for ack"
 
 
 class Mark(StrEnum):
-    """What happened at an instant."""
+    """Something that happened at one point in time."""
 
     FAILED = "failed attempt"
     RECEIVED = "2xx"
     ACKED = "acked"
     DEAD = "dead letter"
-    REDRIVEN = "sent again"
+    REDRIVEN = "re-driven"
     NEXT = "next attempt"
     NOW = "now"
 
 
-_WAITS = {Line.BACKOFF: "backoff", Line.GATE: "gate", Line.AWAITED: "until its ack"}
+_WAITS = {Line.BACKOFF: "backoff", Line.GATE: "gate", Line.AWAITED: "waiting for ack"}
 _MARKS = {"acked": Mark.ACKED, "dead_lettered": Mark.DEAD, "redriven": Mark.REDRIVEN}
 _AFTER = {
     Mark.ACKED: Line.NOTHING,
@@ -53,14 +51,14 @@ _AFTER = {
 
 
 CLOCKS_DISAGREE_MS = 100.0
-"""What the clocks of processes on one machine may differ by."""
+"""Maximum expected difference between the clocks of processes on one machine."""
 
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """Something that took from `start` to `end`, which passed like `line`, with `mark` at its end if there is one.
+    """A period from `start` to `end` in the state `line`, which may end with `mark`.
 
-    `then` is how the time passes that follows it; `facts` tell it in words; `attempt` is the attempt that it was.
+    `then` is the state that follows, `facts` describe the step, and `attempt` is its attempt, if any.
     """
 
     start: float
@@ -73,7 +71,7 @@ class Step:
 
 
 def steps(receipt: Json, delivery: Json, attempts: Iterable[Json], now: datetime) -> list[Step]:
-    """What happened to a delivery and what it waits for now, the first first, without the waits between."""
+    """Return a delivery's history and its current wait, oldest first. The gaps between steps are omitted."""
     received_at = read_instant(receipt["received_at"])
     moments = list(_moments(receipt, delivery))
     tried = (_before_its_end(step, moments) for step in _attempts(attempts, received_at))
@@ -82,7 +80,7 @@ def steps(receipt: Json, delivery: Json, attempts: Iterable[Json], now: datetime
     made = [Step(begun, begun, Line.ON_ITS_WAY, None, Line.ON_ITS_WAY)]
     for step in told:
         if _is_judged_dead(made[-1], step, delivery):
-            # between the two stands the record of it, and no backoff
+            # The gap is the time taken to record the dead letter, not a backoff.
             made[-1] = replace(made[-1], then=Line.ON_ITS_WAY)
         made.append(_not_before(step, made[-1].end))
     made += _tail(delivery, made[-1], received_at, now)
@@ -90,13 +88,13 @@ def steps(receipt: Json, delivery: Json, attempts: Iterable[Json], now: datetime
 
 
 def _is_judged_dead(attempt: Step, step: Step, delivery: Json) -> bool:
-    """Whether it was that attempt which made a dead letter of the delivery, and not the removal of its endpoint."""
+    """Return whether this attempt caused the dead letter, as opposed to the endpoint's removal."""
     is_removal = delivery["reason"] == DeadReason.ENDPOINT_REMOVED
     return attempt.mark is Mark.FAILED and step.mark is Mark.DEAD and not is_removal
 
 
 def waits(told: Iterable[Step]) -> Iterator[tuple[Step, float, str]]:
-    """Each step with how long nothing happened before it, and why; the why is empty where that is no wait."""
+    """Yield each step with the length of the gap before it and the reason, which is empty if it was not a wait."""
     before: Step | None = None
     for step in told:
         gap = step.start - before.end if before else 0.0
@@ -106,12 +104,12 @@ def waits(told: Iterable[Step]) -> Iterator[tuple[Step, float, str]]:
 
 
 def _order(step: Step) -> tuple[float, bool, bool]:
-    """By time; of one instant first what came back, then what that led to, a re-drive last."""
+    """Sort by time. On a tie, a response comes before its consequence, and a re-drive comes last."""
     return step.end, step.mark in (Mark.ACKED, Mark.DEAD), step.mark is Mark.REDRIVEN
 
 
 def _begin(receipt: Json) -> float:
-    """When it was owed: at its routing, or where nothing matched then, when the event had been looked at."""
+    """Return the time of routing or, if no endpoint matched then, of acceptance."""
     for what in ("routed", "committed", "receipt_assigned"):
         for entry in receipt["timeline"]:
             if entry["what"] == what:
@@ -124,10 +122,10 @@ def _not_before(step: Step, limit: float) -> Step:
 
 
 def _before_its_end(step: Step, moments: Iterable[tuple[int, Step]]) -> Step:
-    """An attempt that by the clocks went on when what it led to was on record, cut there.
+    """Shorten an attempt that appears to end after its outcome was recorded.
 
-    How long an attempt took is measured where it was made, and when its record was written is PostgreSQL's clock. What
-    an ack leaves over by more than clocks disagree is told as it is: it came while the attempt was under way.
+    The dispatcher measures the duration, but PostgreSQL timestamps the outcome. An ack that is earlier by more than the
+    clock skew did arrive during the attempt, so that attempt is left unchanged.
     """
     if step.attempt is None or step.mark is None:
         return step
@@ -145,13 +143,12 @@ def _is_cut_by(step: Step, moment: Step) -> bool:
 
 
 def _is_about(entry: Json, delivery: Json) -> bool:
-    """Whether a line of the timeline is this delivery's. A gateway of the version before names the consumer alone."""
+    """Return whether a timeline entry belongs to the delivery. Older gateways omit `delivery_id`."""
     return entry["consumer"] == delivery["consumer"] and entry.get("delivery_id") in (None, delivery["id"])
 
 
 def _moments(receipt: Json, delivery: Json) -> Iterator[tuple[int, Step]]:
-    """Acks, dead letters and re-drives, which are on record with the receipt, each with the generation that it ends or
-    begins."""
+    """Yield the acks, dead letters and re-drives, each with the generation that it ends or begins."""
     generation = 0
     for entry in receipt["timeline"]:
         mark = _MARKS.get(entry["what"])
@@ -162,7 +159,7 @@ def _moments(receipt: Json, delivery: Json) -> Iterator[tuple[int, Step]]:
         words = {
             Mark.ACKED: "acked",
             Mark.DEAD: "dead letter",
-            Mark.REDRIVEN: f"sent again: generation {generation}",
+            Mark.REDRIVEN: f"re-driven: generation {generation}",
         }[mark]
         yield generation, Step(entry["at_ms"], entry["at_ms"], Line.NOTHING, mark, _AFTER[mark], (words,))
 
@@ -181,14 +178,14 @@ def _attempts(attempts: Iterable[Json], received_at: datetime) -> Iterator[Step]
 
 
 def what_came(attempt: Json) -> str:
-    """An attempt's status, error and reason, each said once: a reason mostly names the other two."""
+    """Format an attempt's status code, error and reason, omitting any that the reason already contains."""
     reason = attempt["reason"] or ""
     facts = (str(each) for each in (attempt["status_code"], attempt["error_class"]) if each is not None)
     return ", ".join(filter(None, [*(each for each in facts if each not in reason), reason]))
 
 
 def _facts(attempt: Json) -> Iterator[str]:
-    """An attempt in words: its number, what came, and where its time went."""
+    """Yield an attempt's number, result and timings."""
     yield f"attempt {attempt['attempt']}"
     yield what_came(attempt)
     yield str(attempt["outcome_class"])
@@ -202,11 +199,10 @@ def _facts(attempt: Json) -> Iterator[str]:
 
 
 def _tail(delivery: Json, last: Step, received_at: datetime, now: datetime) -> Iterator[Step]:
-    """What it waits for now."""
     here = max(between(received_at, now), last.end)
     if delivery["status"] == "in_flight":
         awaits = delivery["waiting_for"] == "ack"
-        words = "its ack is awaited" if awaits else "an attempt is under way"
+        words = "waiting for ack" if awaits else "attempt in progress"
         yield Step(last.end, here, Line.AWAITED if awaits else Line.ON_ITS_WAY, Mark.NOW, Line.NOTHING, (words,))
     elif delivery["status"] == "pending":
         line = {"retry": Line.BACKOFF, None: Line.ON_ITS_WAY}.get(delivery["waiting_for"], Line.GATE)
@@ -214,9 +210,11 @@ def _tail(delivery: Json, last: Step, received_at: datetime, now: datetime) -> I
         at = delivery["next_attempt_at"]
         if at is None:
             words = (
-                "no next attempt until it is resumed" if why == "paused" else "the next attempt comes when that ends"
+                "on hold until the endpoint is resumed"
+                if why == "paused"
+                else "next attempt when the endpoint is available"
             )
-            yield Step(last.end, here, line, Mark.NOW, Line.NOTHING, (f"waits: {why}", words))
+            yield Step(last.end, here, line, Mark.NOW, Line.NOTHING, (f"waiting: {why}", words))
         else:
             due = max(between(received_at, read_instant(at)), last.end)
-            yield Step(last.end, due, line, Mark.NEXT, Line.NOTHING, (f"waits: {why}", "next attempt at", at))
+            yield Step(last.end, due, line, Mark.NEXT, Line.NOTHING, (f"waiting: {why}", "next attempt at", at))

@@ -1,9 +1,8 @@
-"""Re-drives and discards of dead letters: what one would do, and then doing it, step by step.
+"""Re-drive or discard dead letters in bulk: a confirmation page, then one request per batch.
 
-Owns the two pages, their steps and how far they are. What is moved is the API's to say. Where a change stands is in
-its form alone: its filter, the moment that it began, the place in the list that it has come to, and a name. Invariants:
-a step that is asked for twice is done once, by its name and number; no dead letter that died after the beginning is
-touched, so what dies again is not sent again; and where nobody goes on, nothing is half done.
+The form holds a job's whole state: its filter, cutoff time, cursor and id. Each batch has an idempotency key, so a
+repeated request has no further effect. Dead letters created after the cutoff are skipped, so a delivery that fails
+again is not re-driven twice. Abandoning a job leaves no batch half done.
 """
 
 from __future__ import annotations
@@ -18,7 +17,6 @@ from starlette.datastructures import QueryParams
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.calls import ApiRefused, Json
 from relay.console.lists import Asked, moment, wrong_fields
 from relay.console.pages.dead_letters.routes import (
     DISCARD,
@@ -33,8 +31,17 @@ from relay.console.pages.dead_letters.routes import (
 )
 from relay.console.requests import Form, Visit, visited
 from relay.domain.auth.credentials import Scope
+from relay.domain.endpoints.config import EndpointState
+from relay.services.context import UseCase
+from relay.services.dead_letters.models import DeadLetterQuery, DeadLettersCounted, DeadLettersWanted
+from relay.services.dead_letters.redrive import discard_dead_letters, redrive_dead_letters, request_key
+from relay.services.dead_letters.service import group_dead_letters, list_dead_letters
+from relay.services.endpoints.service import EndpointQuery, list_endpoints
+from relay.services.fields import Idempotent, PageQuery
+from relay.services.parsing import parse_filter
+from relay.store.dead_letters.idempotency import RequestKey
 from relay.web.auth.caller import require
-from relay.web.problems import ErrorCode, refuse
+from relay.web.problems import ErrorCode, Refused, refuse
 
 SHOWN = 10
 MOST_HELD = 100
@@ -47,26 +54,26 @@ _OF_A_COURSE = ("as_of", "run", "total", "more", "step", "done", "cursor", "cloc
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """One of the two: its path here, the API's, and its words."""
+    """A bulk action with its path, its service and the forms of its verb."""
 
     path: str
-    call: str
-    to_do: str
-    doing: str
-    done: str
+    call: UseCase[[DeadLettersWanted, RequestKey | None], Idempotent[DeadLettersCounted]]
+    verb: str
+    progressive: str
+    past: str
 
 
 KINDS = (
-    Kind(REDRIVE, "/v1/dead-letters/redrive", "Re-drive", "Re-driving", "re-driven"),
-    Kind(DISCARD, "/v1/dead-letters/discard", "Discard", "Discarding", "discarded"),
+    Kind(REDRIVE, redrive_dead_letters, "Re-drive", "Re-driving", "re-driven"),
+    Kind(DISCARD, discard_dead_letters, "Discard", "Discarding", "discarded"),
 )
 
 
 @dataclass(frozen=True, slots=True)
 class Course:
-    """How far a change is. `total` is what was counted, `more` that there is more than that.
+    """The progress of a bulk action. `total` is the number counted so far, and `more` means that the count was capped.
 
-    `clock` and `base` are when this stretch of it began, without a stop, and how many were done by then.
+    `clock` is when the job last started or resumed, and `base` is the value of `done` at that time.
     """
 
     fields: Mapping[str, str]
@@ -82,14 +89,14 @@ class Course:
 
     @classmethod
     def read(cls, values: Form | QueryParams) -> Course:
-        """Out of a form or an url. Raises `Refused` where it is of no page of ours."""
+        """Parse a form or query string. Raise `Refused` if it does not describe a job."""
 
         def text(name: str) -> str:
             return values.text(name) if isinstance(values, Form) else (values.get(name) or "")
 
         run, until = text("run"), text("as_of")
         if not _RUN.fullmatch(run) or not until:
-            raise refuse(ErrorCode.MALFORMED, "the form is not one of this page; begin again at the dead letters")
+            raise refuse(ErrorCode.MALFORMED, "The form is invalid. Start again from the dead letters page.")
         return cls(
             fields={name: text(name) for name in FIELDS},
             until=until,
@@ -105,7 +112,7 @@ class Course:
 
     @property
     def values(self) -> dict[str, str]:
-        """What a form has to hold for going on."""
+        """Return the form fields needed to continue the job."""
         own = {
             "as_of": self.until,
             "run": self.run,
@@ -120,46 +127,46 @@ class Course:
         return {name: text for name, text in {**self.fields, **own}.items() if text}
 
     @property
-    def body(self) -> dict[str, Any]:
-        """What the API is asked with."""
+    def body(self) -> dict[str, str]:
+        """Return the selection of the remaining dead letters."""
         place = {"cursor": self.cursor} if self.cursor else {}
         return {**filter_of(self.fields), "until": self.until, **place}
 
     @property
     def key(self) -> str:
-        """The name of the next step."""
+        """Return the idempotency key of the next batch."""
         return f"console-{self.run}-{self.step}"
 
-    def after(self, answer: Json) -> Course:
-        """Where it is after a step."""
-        done = self.done + int(answer["count"])
-        cursor = answer["next_cursor"] or ""
+    def after(self, answer: DeadLettersCounted) -> Course:
+        """Return the job's state after a batch."""
+        done = self.done + answer.count
+        cursor = answer.next_cursor or ""
         return replace(self, step=self.step + 1, done=done, total=max(self.total, done), cursor=cursor)
 
 
 @dataclass(frozen=True, slots=True)
 class Pace:
-    """How fast it goes, per second, and what is left of it in seconds; None as long as nobody can tell."""
+    """A job's rate and remaining time, each None while unknown."""
 
     per_second: float | None
     seconds_left: float | None
 
 
-def pace_of(course: Course, now: datetime) -> Pace:
-    """Out of this stretch alone: how long somebody stopped says nothing."""
+def pace_of(job: Course, now: datetime) -> Pace:
+    """Measure the throughput since the job last started or resumed, so that pauses do not distort it."""
     try:
-        took = (now - datetime.fromisoformat(course.clock)).total_seconds()
+        took = (now - datetime.fromisoformat(job.clock)).total_seconds()
     except (ValueError, TypeError):
         return Pace(None, None)
-    moved = course.done - course.base
+    moved = job.done - job.base
     if took <= 0 or moved <= 0:
         return Pace(None, None)
-    left = None if course.more else max(course.total - course.done, 0) * took / moved
+    left = None if job.more else max(job.total - job.done, 0) * took / moved
     return Pace(moved / took, left)
 
 
 def filter_of(fields: Mapping[str, str]) -> dict[str, str]:
-    """The filter as the API takes it in a body."""
+    """Return the non-empty fields, with timestamps completed."""
     return {name: moment(text) if name in MOMENTS else text for name, text in fields.items() if text}
 
 
@@ -167,188 +174,180 @@ def _number(text: str) -> int:
     return int(text) if text.isascii() and text.isdigit() and len(text) <= len(str(_MOST)) else 0
 
 
-async def _count(visit: Visit, kind: Kind, wanted: Mapping[str, Any]) -> Json:
-    return await visit.api.post(kind.call, {**wanted, "dry_run": True, "limit": visit.deps.bulk.max_counted})
+async def _count(visit: Visit, kind: Kind, wanted: Mapping[str, str]) -> DeadLettersCounted:
+    dry_run = parse_filter(DeadLettersWanted, {**wanted, "dry_run": True, "limit": visit.deps.bulk.max_counted})
+    return (await kind.call(visit.client, dry_run, None)).result
 
 
 async def _to_whom(visit: Visit, fields: Mapping[str, str]) -> tuple[list[Group], bool]:
-    """The groups that the filter can be about, and whether there are more groups than were looked at."""
-    page = await visit.api.get("/v1/dead-letters/groups", {"limit": str(visit.deps.bulk.max_groups)})
+    """Return the groups that the filter may match, and whether the list of groups was truncated."""
+    page = await group_dead_letters(visit.client, PageQuery(limit=visit.deps.bulk.max_groups))
     found = [
         group
-        for group in groups_of(page["data"])
+        for group in groups_of(page.data)
         if fields["consumer"] in {"", group.consumer} and fields["reason"] in {"", group.reason}
     ]
-    return found, page["next_cursor"] is not None
+    return found, page.next_cursor is not None
 
 
 async def _held(visit: Visit) -> tuple[dict[str, str], bool]:
-    """The endpoints that nothing is sent to, with their state, and whether there are more than were looked at."""
+    """Return the state of each paused or disabled endpoint, and whether the list was truncated."""
     held: dict[str, str] = {}
-    beyond = False
-    for state in ("paused", "disabled"):
-        page = await visit.api.get("/v1/endpoints", {"state": state, "limit": str(MOST_HELD)})
-        held |= {each["name"]: state for each in page["data"]}
-        beyond = beyond or page["next_cursor"] is not None
-    return held, beyond
+    has_more_groups = False
+    for state in (EndpointState.PAUSED, EndpointState.DISABLED):
+        page = await list_endpoints(visit.client, EndpointQuery(state=state, limit=MOST_HELD))
+        held |= {each.name: state for each in page.data}
+        has_more_groups = has_more_groups or page.next_cursor is not None
+    return held, has_more_groups
 
 
 async def _newest(visit: Visit, wanted: Mapping[str, str]) -> list[Letter]:
-    """Some of what a discard would give up."""
-    page = await visit.api.get("/v1/dead-letters", {**wanted, "limit": str(SHOWN)})
-    return [letter_of(each) for each in page["data"]]
+    page = await list_dead_letters(visit.client, parse_filter(DeadLetterQuery, {**wanted, "limit": SHOWN}))
+    return [letter_of(each) for each in page.data]
 
 
-async def _begin(visit: Visit, kind: Kind, asked: Asked) -> dict[str, Any]:
-    """What the page says that asks. Raises `ApiRefused`."""
-    wanted = filter_of(asked.fields)
+async def _begin(visit: Visit, kind: Kind, listing: Asked) -> dict[str, Any]:
+    wanted = filter_of(listing.fields)
     counted = await _count(visit, kind, wanted)
-    groups, beyond = await _to_whom(visit, asked.fields)
-    # what a re-drive leaves out takes a second count
-    is_dear = _is_dear(wanted, groups, visit.deps.bulk.max_counted, beyond=beyond)
-    is_told = kind is KINDS[0] and not counted["more"] and not is_dear
+    groups, has_more_groups = await _to_whom(visit, listing.fields)
+    # A second count is needed to find how many dead letters a re-drive skips.
+    is_dear = _is_dear(wanted, groups, visit.deps.bulk.max_counted, has_more_groups=has_more_groups)
+    is_told = kind is KINDS[0] and not counted.more and not is_dear
     of_all = await _count(visit, KINDS[1], wanted) if is_told else counted
-    held, held_beyond = await _held(visit) if kind is KINDS[0] else ({}, False)
+    held, has_more_held = await _held(visit) if kind is KINDS[0] else ({}, False)
     run = visit.deps.ambient.entropy(_RUN_BYTES).hex()
     return {
         "held": held,
-        "held_beyond": held_beyond,
+        "has_more_held": has_more_held,
         "counted": counted,
-        "course": Course(asked.fields, _end(wanted, counted), run, int(counted["count"]), more=bool(counted["more"])),
-        "left_over": int(of_all["count"]) - int(counted["count"]),
-        "is_exact": is_told and not of_all["more"],
+        "job": Course(listing.fields, _end(wanted, counted), run, counted.count, more=counted.more),
+        "skipped_count": of_all.count - counted.count,
+        "is_exact": is_told and not of_all.more,
         "groups": groups,
-        "beyond": beyond,
-        "letters": await _newest(visit, wanted) if kind is KINDS[1] and counted["count"] else [],
+        "has_more_groups": has_more_groups,
+        "letters": await _newest(visit, wanted) if kind is KINDS[1] and counted.count else [],
     }
 
 
-def _is_dear(wanted: Mapping[str, str], groups: Sequence[Group], max_counted: int, *, beyond: bool) -> bool:
-    """Whether a count may look up many receipts: only these know the type of a dead letter."""
-    are_many = beyond or any(each.more for each in groups) or sum(each.count for each in groups) > max_counted
+def _is_dear(wanted: Mapping[str, str], groups: Sequence[Group], max_counted: int, *, has_more_groups: bool) -> bool:
+    """Return whether a count may read many receipts, which are the only source of a dead letter's event type."""
+    are_many = has_more_groups or any(each.more for each in groups) or sum(each.count for each in groups) > max_counted
     return "type" in wanted and "receipt_id" not in wanted and are_many
 
 
-def _end(wanted: Mapping[str, str], counted: Json) -> str:
-    """The moment of the count; or that of the filter, where it comes first."""
-    now = str(counted["as_of"])
+def _end(wanted: Mapping[str, str], counted: DeadLettersCounted) -> str:
+    """Return the time of the count or the filter's `until`, whichever is earlier."""
+    now = counted.as_of
     until = wanted.get("until")
     try:
         return now if until is None or datetime.fromisoformat(until) > datetime.fromisoformat(now) else until
     except ValueError:
-        # a rare form that the API reads, such as a plus sign that was lost
-        raise refuse(ErrorCode.BAD_FILTER, "until: write it with Z, or with an offset such as +01:00") from None
+        # The service accepts a few forms that Python does not, such as a space in place of the plus sign.
+        raise refuse(ErrorCode.BAD_FILTER, "until: End the time with Z or an offset such as +01:00.") from None
 
 
-async def _ask(visit: Visit, kind: Kind, asked: Asked, wrong: Mapping[str, str]) -> Response:
-    """The page that says what it would do, and asks."""
+async def _ask(visit: Visit, kind: Kind, listing: Asked, errors: Mapping[str, str]) -> Response:
     require(visit.caller, Scope.ADMIN)
-    faults, found = dict(wrong), dict[str, Any](course=None)
+    faults, found = dict(errors), dict[str, Any](job=None)
     try:
-        found = await _begin(visit, kind, asked)
-    except ApiRefused as refused:
+        found = await _begin(visit, kind, listing)
+    except Refused as refused:
         faults |= wrong_fields(refused, FIELDS)
-    chosen_by = {name for name, text in asked.fields.items() if text}
+    chosen_by = {name for name, text in listing.fields.items() if text}
     return visit.page(
-        "dead_letters_ask.html",
+        "dead_letters/confirm.html",
         status=400 if faults else 200,
-        title=f"{kind.to_do} dead letters",
+        title=f"{kind.verb} dead letters",
         kind=kind,
         is_redrive=kind is KINDS[0],
-        asked=asked,
-        wrong=faults,
+        listing=listing,
+        errors=faults,
         is_by_group=chosen_by <= {"consumer", "reason"},
         step=visit.deps.bulk.step,
-        back=asked.url(),
+        back=listing.url(),
         **found,
     )
 
 
 async def _take_step(visit: Visit, kind: Kind) -> Response:
-    """One step, under its name. Whoever asks for it again is shown what it did."""
-    require(visit.caller, Scope.ADMIN)
-    course = Course.read(visit.form)
+    """Run one batch. A repeated request returns the original result."""
+    job = Course.read(visit.form)
     if kind is KINDS[1] and not visit.form.has("sure"):
-        asked = Asked(PATH, course.fields, moments=frozenset(MOMENTS))
-        return await _ask(visit, kind, asked, {"sure": "Say so, or nothing is discarded."})
-    if not course.clock:
-        course = replace(course, clock=visit.deps.ambient.now().isoformat(), base=course.done)
+        listing = Asked(PATH, job.fields, moments=frozenset(MOMENTS))
+        return await _ask(visit, kind, listing, {"sure": "Select this checkbox to confirm."})
+    if not job.clock:
+        job = replace(job, clock=visit.deps.ambient.now().isoformat(), base=job.done)
     try:
-        answer = await visit.api.post(
-            kind.call, {**course.body, "limit": visit.deps.bulk.step}, idempotency_key=course.key
-        )
-        following = course.after(answer)
-        is_over = not answer["more"]
-        # a step that moved nothing and got nowhere would be asked for for ever
-        is_stuck = not is_over and not answer["count"] and following.cursor == course.cursor
-        if not is_over and following.done >= following.total:
+        selection = parse_filter(DeadLettersWanted, {**job.body, "limit": visit.deps.bulk.step})
+        key = request_key(job.key, kind.path.encode(), selection.model_dump_json().encode())
+        answer = (await kind.call(visit.client, selection, key)).result
+        following = job.after(answer)
+        is_done = not answer.more
+        # Without this check, the page would repeat forever a batch that makes no progress.
+        is_stuck = not is_done and not answer.count and following.cursor == job.cursor
+        if not is_done and following.done >= following.total:
             following = await _count_on(visit, kind, following)
-    except ApiRefused as refused:
-        if refused.code is ErrorCode.BAD_FILTER:
+    except Refused as refused:
+        if refused.problem.code is ErrorCode.BAD_FILTER:
             raise
-        return _course(visit, kind, course, fault=refused.detail, status=refused.status)
-    return _course(visit, kind, following, is_over=is_over, is_stuck=is_stuck)
+        return _course(visit, kind, job, error=refused.problem.detail, status=refused.problem.kind.status)
+    return _course(visit, kind, following, is_done=is_done, is_stuck=is_stuck)
 
 
-async def _count_on(visit: Visit, kind: Kind, course: Course) -> Course:
-    """Count what is left from where it stands."""
-    ahead = await _count(visit, kind, course.body)
-    return replace(course, total=course.done + int(ahead["count"]), more=bool(ahead["more"]))
+async def _count_on(visit: Visit, kind: Kind, job: Course) -> Course:
+    ahead = await _count(visit, kind, job.body)
+    return replace(job, total=job.done + ahead.count, more=ahead.more)
 
 
 async def _show_stopped(visit: Visit, kind: Kind) -> Response:
-    """A change that nobody goes on with, and how to. Anybody can write its url, so what is left is counted anew, and a
-    discard asks for its tick again."""
+    """Show a stopped job. Anyone can forge its URL, so recount the remainder and ask again to confirm a discard."""
     require(visit.caller, Scope.ADMIN)
-    course = await _count_on(visit, kind, Course.read(visit.request.query_params))
-    return _course(visit, kind, replace(course, clock=""), is_stopped=True)
+    job = await _count_on(visit, kind, Course.read(visit.request.query_params))
+    return _course(visit, kind, replace(job, clock=""), is_stopped=True)
 
 
 def _course(
     visit: Visit,
     kind: Kind,
-    course: Course,
+    job: Course,
     *,
-    is_over: bool = False,
+    is_done: bool = False,
     is_stuck: bool = False,
     is_stopped: bool = False,
-    fault: str | None = None,
+    error: str | None = None,
     status: int = 200,
 ) -> Response:
-    """How far a change is. htmx shows what a step answered with success alone."""
-    goes_on = not (is_over or is_stuck or is_stopped or fault)
-    asked = Asked(PATH, course.fields)
+    """Render the job's progress. Requests from htmx always get 200, because htmx ignores error responses."""
+    is_running = not (is_done or is_stuck or is_stopped or error)
+    listing = Asked(PATH, job.fields)
     return visit.page(
-        "dead_letters_course.html",
+        "dead_letters/progress.html",
         status=200 if visit.request.headers.get("hx-request") else status,
-        title=f"{kind.doing} dead letters" if goes_on else f"{kind.to_do} dead letters",
+        title=f"{kind.progressive} dead letters" if is_running else f"{kind.verb} dead letters",
         kind=kind,
         is_redrive=kind is KINDS[0],
-        course=course,
-        pace=pace_of(course, visit.deps.ambient.now()),
-        goes_on=goes_on,
-        is_over=is_over,
+        job=job,
+        pace=pace_of(job, visit.deps.ambient.now()),
+        is_running=is_running,
+        is_done=is_done,
         is_stuck=is_stuck,
         is_stopped=is_stopped,
-        fault=fault,
-        missing=max(course.total - course.done, 0),
-        asked=asked,
-        stop=Asked(f"{kind.path}/stopped", course.values).url(),
-        back=asked.url(),
+        error=error,
+        missing=max(job.total - job.done, 0),
+        listing=listing,
+        stop=Asked(f"{kind.path}/stopped", job.values).url(),
+        back=listing.url(),
     )
 
 
 def _routes_of(kind: Kind) -> list[Route]:
     async def ask(visit: Visit) -> Response:
-        """What it would do."""
         return await _ask(visit, kind, Asked.read(PATH, visit.request.query_params, FIELDS, moments=MOMENTS), {})
 
     async def take_step(visit: Visit) -> Response:
-        """Do some of it."""
         return await _take_step(visit, kind)
 
     async def show_stopped(visit: Visit) -> Response:
-        """How far it came."""
         return await _show_stopped(visit, kind)
 
     return [

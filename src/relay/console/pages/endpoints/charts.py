@@ -1,20 +1,15 @@
-"""An endpoint's gates and its attempts over time as small pictures.
-
-Owns where everything lies, in the units of each picture; how it looks is the style sheet's. Pure. Invariant: what lies
-in a picture stands in words beside it as well.
-"""
+"""Lay out an endpoint's attempts chart and rate limit gauge, in SVG units."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
 
-Json = Mapping[str, Any]
+from relay.services.endpoints.health import BucketShown, SlotShown
 
 WIDTH, HEIGHT = 600.0, 96.0
 CLASSES = ("success", "deferred", "retryable", "permanent")
-"""From below to above: what went, what waited, what stopped."""
+"""The stacking order, from bottom to top."""
 
 _GAP, _LEAST = 3.0, 2.0
 _BUCKET = 200.0
@@ -22,7 +17,7 @@ _BUCKET = 200.0
 
 @dataclass(frozen=True, slots=True)
 class Bar:
-    """A part of a bar; `kind` is its class in the style sheet."""
+    """A segment of a stacked bar. `kind` is its CSS class."""
 
     x: float
     y: float
@@ -33,32 +28,32 @@ class Bar:
 
 @dataclass(frozen=True, slots=True)
 class Chart:
-    """The attempts over time, how many the highest bar stands for, and all of it in words."""
+    """Attempts over time, with the count of the tallest bar and a text alternative."""
 
     bars: Sequence[Bar]
-    most: int
-    words: str
+    peak: int
+    label: str
 
 
-def chart_of(slots: Sequence[Json]) -> Chart:
-    """The attempts of each part of the time, one bar each."""
-    totals = {kind: sum(slot[kind] for slot in slots) for kind in CLASSES}
-    most = max((sum(slot[kind] for kind in CLASSES) for slot in slots), default=0)
-    said = ", ".join(f"{totals[kind]} {kind}" for kind in CLASSES)
-    bars = [bar for place, slot in enumerate(slots) for bar in _bars(slot, place, WIDTH / len(slots), most)]
-    return Chart(bars, most, f"Attempts over time: {said}")
+def chart_of(slots: Sequence[SlotShown]) -> Chart:
+    """Draw one stacked bar per time slot."""
+    counts = [{kind: getattr(slot, kind) for kind in CLASSES} for slot in slots]
+    peak = max((sum(each.values()) for each in counts), default=0)
+    totals = ", ".join(f"{sum(each[kind] for each in counts)} {kind}" for kind in CLASSES)
+    bars = [bar for place, each in enumerate(counts) for bar in _bars(each, place, WIDTH / len(slots), peak)]
+    return Chart(bars, peak, f"Attempts over time: {totals}")
 
 
-def _bars(slot: Json, place: int, pitch: float, most: int) -> Iterator[Bar]:
+def _bars(slot: Mapping[str, int], place: int, pitch: float, peak: int) -> Iterator[Bar]:
     y = HEIGHT
     for kind in CLASSES:
         if slot[kind]:
-            height = max(HEIGHT * slot[kind] / most, _LEAST)
+            height = max(HEIGHT * slot[kind] / peak, _LEAST)
             y = max(y - height, 0.0)
             yield Bar(round(place * pitch, 1), round(y, 1), round(pitch - _GAP, 1), round(height, 1), kind)
 
 
-def bucket_width(bucket: Json) -> float:
-    """How far the bucket is filled, of `_BUCKET`."""
-    share: float = bucket["tokens"] / bucket["burst"]
+def bucket_width(bucket: BucketShown) -> float:
+    """Return the width of the filled part of the token bucket."""
+    share = bucket.tokens / bucket.burst
     return round(_BUCKET * min(max(share, 0.0), 1.0), 1)

@@ -1,8 +1,6 @@
-"""What a receiver needs to know that a request came from Relay: lines to copy, for the endpoint's signature profile.
+"""Provide code snippets that verify an endpoint's signatures.
 
-Owns the choice. The lines themselves are those of README.md and docs/receivers.md, where the tests run them; the files
-in `receivers` are made from these by `python -m scripts.generate_docs`. Invariant: a secret stands in them only where
-it is handed in, which is where it was made.
+`python -m scripts.generate_docs` extracts the files in `receivers` from the documentation, where tests run them.
 """
 
 from __future__ import annotations
@@ -12,12 +10,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cache
 from importlib.resources import files
-from typing import Any
 
 from relay.domain.endpoints.config import SignatureProfile
 
 BLANK = "whsec_…"
-"""Stands for the secret."""
 
 FILES: Mapping[str, tuple[str, str]] = {
     "by-hand.py.txt": ("README.md", "def receive"),
@@ -29,7 +25,7 @@ FILES: Mapping[str, tuple[str, str]] = {
     "libraries.py.txt": ("docs/receivers.md", "standardwebhooks.Webhook"),
     "libraries.js.txt": ("docs/receivers.md", "new Webhook"),
 }
-"""The page that each file is made from, and how a line of its block there begins."""
+"""For each file, its source document and the start of a line that identifies its code block."""
 
 _PLAIN = re.compile(r"[A-Za-z0-9_+/=.-]+", re.ASCII)
 _LANGUAGES = {
@@ -38,28 +34,29 @@ _LANGUAGES = {
     "go": "Go",
     "php": "PHP",
     "rb": "Ruby",
-    "sh": "A delivery by hand, with curl",
+    "sh": "Send a signed request with curl",
 }
 _LIBRARIES: Mapping[str, tuple[str, ...]] = {
     SignatureProfile.STANDARD: ("standardwebhooks.", "svix.", "new Webhook("),
     SignatureProfile.STRIPE: ("stripe.", "new Stripe("),
     SignatureProfile.GITHUB: ("await verifyWithFallback(",),
 }
-"""How the lines of a profile's libraries begin."""
+"""The prefixes of the lines that belong to each profile's libraries."""
 
 
 @dataclass(frozen=True, slots=True)
 class Snippet:
-    """Lines of one language."""
+    """A code sample in one language."""
 
     language: str
     text: str
 
 
-def snippets(endpoint: Mapping[str, Any], secret: str = BLANK) -> list[Snippet]:
-    """What to copy for an endpoint; nothing where nothing is signed. A secret of somebody's own that could end the text
-    which it stands in, in any of the languages, is left out."""
-    profile = endpoint["signature"]
+def snippets(profile: str, secret: str = BLANK) -> list[Snippet]:
+    """Return the snippets for a signature profile.
+
+    A secret with characters that could end a string literal is replaced with the placeholder.
+    """
     secret = secret if _PLAIN.fullmatch(secret) else BLANK
     if profile == SignatureProfile.NONE:
         return []

@@ -1,18 +1,27 @@
-"""What the overview shows, out of the API's signals.
+"""Build the overview page's view model from the signals.
 
-Owns its words, and where all lies on a bar. Pure. Invariants: what is drawn is said in words as well; a bar's end
-is fixed, so that two looks at it can be compared; and nothing here is finer than what is shown, so that a look which
-shows nothing new is equal to the one before.
+Every gauge has a text alternative and a fixed scale. Values are rounded to their displayed precision, so two snapshots
+that look the same compare equal.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import quote, urlencode
 
-from relay.console.calls import Json
 from relay.console.pages.events.routes import State
+from relay.console.rendering import as_json
+from relay.services.signals.service import (
+    ClosedLanesShown,
+    CommitShown,
+    InflowShown,
+    LaneShown,
+    MarksShown,
+    NormalShown,
+    OldestOpenShown,
+    SignalsShown,
+)
 from relay.web.story.limits import PAUSED, gate_words
 from relay.web.story.signals import (
     COMMIT,
@@ -20,6 +29,7 @@ from relay.web.story.signals import (
     NOT_KNOWN_YET,
     OLDEST,
     VERDICTS,
+    Json,
     inflow_marks,
     letters,
     normal_range,
@@ -30,49 +40,51 @@ from relay.web.story.signals import (
 DEAD_LETTERS, ENDPOINTS = "/console/dead-letters", "/console/endpoints"
 
 COMMIT_END, OPEN_END, LETTERS_END = 0.060, 1200.0, 30.0
-"""Where each bar ends, in its signal's unit; what is more is at its end."""
+"""The maximum of each gauge, in its signal's unit. Larger values are clamped."""
 
 _LEAST = 0.01
-"""How much of a bar the narrowest range takes, so that one sees it."""
+"""Minimum width of the normal range, as a fraction of the gauge."""
 
 _NEAR_THE_EDGE = 0.1
-"""Words that stand about a place nearer to the beginning of a bar would be cut off."""
+"""A centered label closer than this to the left edge would be clipped."""
 
 MOST_CONSUMERS, FEW_CONSUMERS = 12, 4
-"""How many consumers with dead letters are shown, and how many anyway."""
+"""Bounds on the number of endpoints listed under dead-letter inflow."""
 
 MOST_NAMES = 12
-"""How many endpoints are named in one place."""
+"""Maximum number of endpoint names in one list."""
 
 MOST_ALARMS = 5
-"""How many consumers stand in what is said first; the rest is counted."""
+"""Maximum number of alerts listed. The rest are counted."""
 
 DISABLED = "disabled"
+
+_Signal = CommitShown | OldestOpenShown | InflowShown
 
 _TONES = {"normal": "good", "warn": "warn", "page": "bad", "unknown": "wait"}
 
 
 @dataclass(frozen=True, slots=True)
 class Alarm:
-    """What pages or warns, and where more is told of it."""
+    """A critical or warning condition, with a link to the details."""
 
     state: State
-    words: str
+    label: str
     url: str
 
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """A mark on a bar, in percent of its width, what it says, and which part of that stands at it."""
+    """A threshold on a gauge, with its position in percent, its label and the label's SVG anchor."""
 
     at: str
-    words: str
+    label: str
     anchor: str
 
 
 @dataclass(frozen=True, slots=True)
 class Bar:
-    """A signal on its scale; places are in percent of the bar's width. `said` says all of it in words."""
+    """A signal on its scale. Positions are percentages of the width, and `summary` is the text alternative."""
 
     value_at: str | None
     is_beyond: bool
@@ -81,12 +93,12 @@ class Bar:
     warn: Mark | None
     page: Mark
     end: str
-    said: str
+    summary: str
 
 
 @dataclass(frozen=True, slots=True)
 class Card:
-    """One signal: its value in words, what is normal in words, its bar."""
+    """A signal's value, normal range, status and gauge."""
 
     value: str
     normal: str
@@ -96,7 +108,7 @@ class Card:
 
 @dataclass(frozen=True, slots=True)
 class ConsumerRow:
-    """A consumer's dead letters of the last quarter of an hour; `url` is the list of what waits of them."""
+    """An endpoint's dead letters in the last 15 minutes."""
 
     name: str
     url: str
@@ -106,7 +118,7 @@ class ConsumerRow:
 
 @dataclass(frozen=True, slots=True)
 class Fact:
-    """A number that explains the signals."""
+    """A figure that gives context to the signals."""
 
     name: str
     value: str
@@ -115,7 +127,7 @@ class Fact:
 
 @dataclass(frozen=True, slots=True)
 class Named:
-    """An endpoint, and its page."""
+    """An endpoint's name and the URL of its page."""
 
     name: str
     url: str
@@ -123,21 +135,20 @@ class Named:
 
 @dataclass(frozen=True, slots=True)
 class Gate:
-    """A gate, what it means that it is closed, the endpoints of the first lanes that it keeps closed, and how many
-    more there are."""
+    """The first endpoints that one limit blocks, and the number of others."""
 
     name: str
-    words: str
+    label: str
     first: Sequence[Named]
     more: int
 
 
 @dataclass(frozen=True, slots=True)
 class Overview:
-    """Everything on the page."""
+    """The content of the overview page."""
 
-    alarms: Sequence[Alarm]
-    more_alarms: int
+    alerts: Sequence[Alarm]
+    more_alerts: int
     commit: Card
     commit_events: int
     oldest: Card
@@ -147,77 +158,85 @@ class Overview:
     more_consumers: int
     waiting: str | None
     facts: Sequence[Fact]
-    gates: Sequence[Gate]
+    blocked: Sequence[Gate]
     breakers: Sequence[Named]
     more_breakers: int
 
 
-def overview(signals: Json) -> Overview:
-    """The page's view."""
-    commit, oldest, inflow = (signals[name] for name in ("commit_latency", "oldest_open_receipt", "dead_letter_inflow"))
-    rows = inflow["data"]
-    shown = min(max(sum(each["letters"] > 0 for each in rows), FEW_CONSUMERS), MOST_CONSUMERS)
-    breakers = signals["open_breakers"]
-    receipt = oldest["receipt_id"]
+def overview(signals: SignalsShown) -> Overview:
+    commit, oldest, inflow = signals.commit_latency, signals.oldest_open_receipt, signals.dead_letter_inflow
+    rows = inflow.data
+    shown = min(max(sum(each.letters > 0 for each in rows), FEW_CONSUMERS), MOST_CONSUMERS)
+    breakers = signals.open_breakers
+    receipt = oldest.receipt_id
     oldest_url = None if receipt is None else f"/console/receipts/{receipt}"
-    alarms = [*_nobody(signals), *_alarms(commit, oldest, oldest_url, rows, signals["closed_lanes"])]
-    dead = signals["depth"]["dead"]
+    alerts = [*_nobody(signals), *_alarms(commit, oldest, oldest_url, rows, signals.closed_lanes)]
+    dead = signals.depth.dead
     return Overview(
-        alarms=alarms[:MOST_ALARMS],
-        more_alarms=max(len(alarms) - MOST_ALARMS, 0),
-        commit=_card(commit["p99_seconds"], commit, seconds, COMMIT_END),
-        commit_events=commit["events"],
-        oldest=_card(oldest["seconds"], oldest, seconds, OPEN_END),
+        alerts=alerts[:MOST_ALARMS],
+        more_alerts=max(len(alerts) - MOST_ALARMS, 0),
+        commit=_card(commit.p99_seconds, commit, as_json(commit.marks), seconds, COMMIT_END),
+        commit_events=commit.events,
+        oldest=_card(oldest.seconds, oldest, as_json(oldest.marks), seconds, OPEN_END),
         oldest_url=oldest_url,
-        inflow=_state(inflow["verdict"]),
-        consumers=[_consumer(each, inflow["marks"]) for each in rows[:shown]],
-        more_consumers=inflow["more"] + max(sum(each["letters"] > 0 for each in rows) - shown, 0),
-        waiting=_waiting(dead, signals["depth"]["counted_up_to"]),
+        inflow=_state(inflow.verdict),
+        consumers=[_consumer(each, inflow.marks) for each in rows[:shown]],
+        more_consumers=inflow.more + max(sum(each.letters > 0 for each in rows) - shown, 0),
+        waiting=_waiting(dead, signals.depth.counted_up_to),
         facts=_facts(signals),
-        gates=[_gate(name, closed) for name, closed in sorted(signals["closed_lanes"].items())],
+        blocked=[_gate(name, closed) for name, closed in sorted(signals.closed_lanes.items())],
         breakers=_named(breakers),
-        more_breakers=max(signals["open_breaker_count"] - MOST_NAMES, 0),
+        more_breakers=max(signals.open_breaker_count - MOST_NAMES, 0),
     )
 
 
-def _nobody(signals: Json) -> list[Alarm]:
-    """That nobody is there to deliver what is owed, which no signal says before it is late."""
-    depth = signals["depth"]
-    if signals["processes"]["dispatchers"] or not depth["pending"] + depth["in_flight"]:
+def _nobody(signals: SignalsShown) -> list[Alarm]:
+    """Alert if there is a backlog but no dispatcher. The signals would show this only after deliveries are late."""
+    depth = signals.depth
+    if signals.processes.dispatchers or not depth.pending + depth.in_flight:
         return []
-    words = "No dispatcher has reported lately: nothing is delivered until one runs"
-    return [Alarm(_state("page"), words, "/console/settings")]
+    label = "No dispatcher is running. Start one to resume deliveries."
+    return [Alarm(_state("page"), label, "/console/settings")]
 
 
-def _alarms(commit: Json, oldest: Json, oldest_url: str | None, inflow: Sequence[Json], closed: Json) -> list[Alarm]:
-    """What somebody who has no time should know: all that pages, then all that warns; and whose deliveries wait for a
-    person without one having said so."""
-    told = [
-        (commit, f"{COMMIT}: {seconds(commit['p99_seconds'] or 0.0)}, {_events(commit['events'])}", "#commit"),
-        (oldest, f"{OLDEST}: {seconds(oldest['seconds'])}", oldest_url or "#oldest"),
+def _alarms(
+    commit: CommitShown,
+    oldest: OldestOpenShown,
+    oldest_url: str | None,
+    inflow: Sequence[InflowShown],
+    closed: Mapping[str, ClosedLanesShown],
+) -> list[Alarm]:
+    """Return the critical alerts, then the warnings, then one warning per disabled endpoint."""
+    told: list[tuple[_Signal, str, str]] = [
+        (commit, f"{COMMIT}: {seconds(commit.p99_seconds or 0.0)}, {_events(commit.events)}", "#commit"),
+        (oldest, f"{OLDEST}: {seconds(oldest.seconds)}", oldest_url or "#oldest"),
         *((each, _inflow_words(each), _url_of(each)) for each in inflow),
     ]
-    disabled = closed.get(DISABLED, {"first": []})["first"]
+    disabled = closed[DISABLED].first if DISABLED in closed else []
     return [
         *(
-            Alarm(_state(verdict), words, url)
+            Alarm(_state(verdict), label, url)
             for verdict in ("page", "warn")
-            for each, words, url in told
-            if each["verdict"] == verdict
+            for each, label, url in told
+            if each.verdict == verdict
         ),
         *(
-            Alarm(_state("warn"), f"{each.name} is disabled by its own answer: what it is owed waits for you", each.url)
+            Alarm(
+                _state("warn"),
+                f"{each.name} was disabled because of its response. Its deliveries are on hold.",
+                each.url,
+            )
             for each in _named(disabled)
         ),
     ]
 
 
 def _events(number: int) -> str:
-    return f"of {whole(number)} {'event' if number == 1 else 'events'}"
+    return f"over {whole(number)} {'event' if number == 1 else 'events'}"
 
 
-def _inflow_words(row: Json) -> str:
-    number, name = row["letters"], row["consumer"]
+def _inflow_words(row: InflowShown) -> str:
+    number, name = row.letters, row.consumer
     what = f"{whole(number)} {'dead letter' if number == 1 else 'dead letters'} in 15 minutes"
     return f"No route: {what}" if name is None else f"{name}: {what} ({_reasons(row)})"
 
@@ -226,40 +245,42 @@ def _state(verdict: str) -> State:
     return State(VERDICTS[verdict], _TONES[verdict])
 
 
-def _card(value: float | None, signal: Json, words: Callable[[float], str], end: float) -> Card:
-    normal = signal["normal"]
+def _card(value: float | None, signal: _Signal, marks: Json, formatter: Callable[[float], str], end: float) -> Card:
+    normal = signal.normal
     if normal is None:
-        usual = "What is normal is known after three days"
+        usual = "The normal range appears after three days of data"
     else:
-        usual = f"Normal: {normal_range(normal, words)}, by the last {normal['days']} days"
-    shown = "none" if value is None else words(value)
-    return Card(shown, usual, _state(signal["verdict"]), _bar(value, signal, words, end, shown))
+        usual = f"Normal: {normal_range(as_json(normal), formatter)}, based on the last {normal.days} days"
+    shown = "none" if value is None else formatter(value)
+    return Card(shown, usual, _state(signal.verdict), _bar(value, normal, marks, formatter, end, shown))
 
 
-def _bar(value: float | None, signal: Json, words: Callable[[float], str], end: float, shown: str) -> Bar:
-    normal, marks = signal["normal"], signal["marks"]
-    warn, page = (
-        None if marks[name] is None else _mark(marks[name] / end, f"{name} {words(marks[name])}")
-        for name in ("warn", "page")
-    )
-    assert page is not None, "whatever warns pages somebody in the end"
-    warns = "" if warn is None else f"warns from {words(marks['warn'])} on, "
-    low, high = (0.0, 0.0) if normal is None else (normal["low"], normal["high"])
-    usual = f"what is normal is {NOT_KNOWN_YET}" if normal is None else f"normal {normal_range(normal, words)}"
+def _bar(
+    value: float | None,
+    normal: NormalShown | None,
+    marks: Json,
+    formatter: Callable[[float], str],
+    end: float,
+    shown: str,
+) -> Bar:
+    warn, page = marks["warn"], marks["page"]
+    warning = "" if warn is None else f"warning at {formatter(warn)}, "
+    low, high = (0.0, 0.0) if normal is None else (normal.low, normal.high)
+    usual = NOT_KNOWN_YET if normal is None else normal_range(as_json(normal), formatter)
     return Bar(
         value_at=None if value is None else _at(value, end),
         is_beyond=value is not None and value > end,
         normal_at=None if normal is None else _at(low, end),
         normal_width=_percent(max(min(high, end) - min(low, end), end * _LEAST) / end),
-        warn=warn,
-        page=page,
-        end=words(end),
-        said=f"{shown}, {usual}; {warns}pages from {words(marks['page'])} on",
+        warn=None if warn is None else _mark(warn / end, f"warning {formatter(warn)}"),
+        page=_mark(page / end, f"critical {formatter(page)}"),
+        end=formatter(end),
+        summary=f"{shown}, normal range {usual}; {warning}critical at {formatter(page)}",
     )
 
 
-def _mark(share: float, words: str) -> Mark:
-    return Mark(_percent(share), words, "start" if share < _NEAR_THE_EDGE else "middle")
+def _mark(share: float, label: str) -> Mark:
+    return Mark(_percent(share), label, "start" if share < _NEAR_THE_EDGE else "middle")
 
 
 def _at(value: float, end: float) -> str:
@@ -270,18 +291,18 @@ def _percent(share: float) -> str:
     return f"{100 * share:.1f}%"
 
 
-def _consumer(row: Json, marks: Json) -> ConsumerRow:
-    card = _card(float(row["letters"]), {**row, "marks": inflow_marks(row, marks)}, letters, LETTERS_END)
-    return ConsumerRow(row["consumer"] or NO_ROUTE, _url_of(row), _reasons(row), card)
+def _consumer(row: InflowShown, marks: MarksShown) -> ConsumerRow:
+    card = _card(float(row.letters), row, inflow_marks(as_json(row), as_json(marks)), letters, LETTERS_END)
+    return ConsumerRow(row.consumer or NO_ROUTE, _url_of(row), _reasons(row), card)
 
 
-def _url_of(row: Json) -> str:
-    name = row["consumer"]
+def _url_of(row: InflowShown) -> str:
+    name = row.consumer
     return f"{DEAD_LETTERS}?{urlencode({'reason': 'no_route'} if name is None else {'consumer': name})}"
 
 
-def _reasons(row: Json) -> str:
-    counts = sorted(row["reasons"].items())
+def _reasons(row: InflowShown) -> str:
+    counts = sorted(row.reasons.items())
     return counts[0][0] if len(counts) == 1 else ", ".join(f"{whole(count)} {reason}" for reason, count in counts)
 
 
@@ -290,31 +311,32 @@ def _counted(number: int, most: int) -> str:
 
 
 def _waiting(dead: int, most: int) -> str | None:
-    """How many dead letters wait for a person; None where none does."""
     if not dead:
         return None
-    return "1 dead letter waits for a person" if dead == 1 else f"{_counted(dead, most)} dead letters wait for a person"
+    return "1 dead letter needs attention" if dead == 1 else f"{_counted(dead, most)} dead letters need attention"
 
 
-def _facts(signals: Json) -> list[Fact]:
-    depth, pace, there = signals["depth"], signals["throughput"], signals["processes"]
-    most = depth["counted_up_to"]
+def _facts(signals: SignalsShown) -> list[Fact]:
+    depth, pace, there = signals.depth, signals.throughput, signals.processes
+    most = depth.counted_up_to
     return [
-        Fact("Accepted", f"{pace['accepted_per_second']:.1f}", "events a second, over the last minute"),
-        Fact("Acked", f"{pace['acked_per_second']:.1f}", "deliveries a second, over the minute up to 20 s ago"),
-        Fact("Late", seconds(round(signals["late_seconds"], 1)), "behind time, in the worst open lane"),
-        Fact("Pending", _counted(depth["pending"], most), "deliveries"),
-        Fact("In flight", _counted(depth["in_flight"], most), "deliveries"),
-        Fact("Dispatchers", str(there["dispatchers"]), "processes"),
-        Fact("Gateways", str(there["gateways"]), "processes"),
+        Fact("Accepted", f"{pace.accepted_per_second:.1f}", "events per second, last minute"),
+        Fact("Acked", f"{pace.acked_per_second:.1f}", "deliveries per second, in the minute ending 20 s ago"),
+        Fact("Lag", seconds(round(signals.late_seconds, 1)), "longest delay at an unblocked endpoint"),
+        Fact("Pending", _counted(depth.pending, most), "deliveries"),
+        Fact("In flight", _counted(depth.in_flight, most), "deliveries"),
+        Fact("Dispatchers", str(there.dispatchers), "processes"),
+        Fact("Gateways", str(there.gateways), "processes"),
     ]
 
 
-def _gate(gate: str, closed: Json) -> Gate:
-    first = _named(closed["first"])
-    words = {PAUSED: "a person has paused it", DISABLED: "its own answer has disabled it"}.get(gate) or gate_words(gate)
-    return Gate(gate, words, first, closed["lanes"] - len(first))
+def _gate(gate: str, closed: ClosedLanesShown) -> Gate:
+    first = _named(closed.first)
+    label = {PAUSED: "paused by an operator", DISABLED: "disabled because of its response"}.get(gate) or gate_words(
+        gate
+    )
+    return Gate(gate, label, first, closed.lanes - len(first))
 
 
-def _named(lanes: Sequence[Json]) -> list[Named]:
-    return [Named(each["consumer"], f"{ENDPOINTS}/{quote(each['endpoint_id'])}") for each in lanes[:MOST_NAMES]]
+def _named(lanes: Sequence[LaneShown]) -> list[Named]:
+    return [Named(each.consumer, f"{ENDPOINTS}/{quote(each.endpoint_id)}") for each in lanes[:MOST_NAMES]]

@@ -1,8 +1,7 @@
-"""An event's line as a picture: through the four boundaries, and to scale in time to each of its consumers.
+"""Lay out the diagram of an event: its four stages, and one timeline per delivery, drawn to scale.
 
-Owns where everything lies, in the units of the picture; how it looks is the style sheet's. Pure: from the story to
-numbers and words. Invariants: time runs from left to right and never back; whatever belongs to a lane lies inside of
-it; and the picture is bounded, however many consumers and attempts there are.
+Time runs from left to right, every shape stays within its row, and the diagram's size is bounded. The input has the
+JSON shape that `relay.web.story` uses. Coordinates are in SVG units.
 """
 
 from __future__ import annotations
@@ -20,7 +19,6 @@ from relay.web.story.timeline import Line, Mark, Step
 Json = Mapping[str, Any]
 
 WIDTH = 1000.0
-"""How wide the picture is."""
 
 STATIONS = (40.0, 280.0, 520.0, 760.0)
 STATION_Y, LEADER_Y, AXIS_Y, LANES_Y = 66.0, 158.0, 196.0, 214.0
@@ -28,16 +26,16 @@ LANE_HEIGHT, LANE_LINE, LANE_NAME, LANE_WORDS = 70.0, 50.0, 20.0, 40.0
 BELOW = 44.0
 
 _LETTER = 7.8
-"""How wide a letter of the small writing is."""
+"""Width of one character of small text."""
 
 _NEAR, _ATTEMPT_WIDTH = 9.0, 3.0
-"""Signs of one kind that are nearer than this are one sign; an attempt is at least so wide."""
+"""Markers of one kind closer than the first value are merged. The second is an attempt's minimum width."""
 
 _SIGN, _MOST_MOVED = 15.0, 30.0
-"""How wide a sign is, and how far from its time it may stand so that the next one does not cover it."""
+"""A marker's width, and how far it may be shifted to avoid an overlap."""
 
 _NAME_LETTER, _FEWEST_LETTERS, _GAP = 8.8, 12, 9.0
-"""How wide a letter of a consumer's name is, how many of them stand there at least, and how far from the line."""
+"""Character width, minimum length and left margin of an endpoint's name."""
 
 PHASES = (
     ("wait", "claimed for", "wait_ms", 4.0),
@@ -45,7 +43,7 @@ PHASES = (
     ("send", "send", "send_ms", 14.0),
     ("first-byte", "first byte", "first_byte_ms", 20.0),
 )
-"""The phases of an attempt: their class, name and field, and how high they are drawn: they are told apart by that."""
+"""The CSS class, label, field and bar height of each phase of an attempt."""
 
 _LINES = {
     Line.ON_ITS_WAY: "went",
@@ -62,52 +60,54 @@ _SIGNS = {
     Mark.NEXT: "next",
 }
 _COVERED = {("received", "acked"), ("failed", "dead")}
-"""Signs of which the second says enough where both stand in one place."""
+"""Pairs of markers in which the second replaces the first at the same position."""
 
 _PASSAGES = {Passage.PASSED: "passed", Passage.STOPPED: "stopped", Passage.AHEAD: "ahead"}
 _DOES = {
-    "B1": "Gateway checks the sender",
-    "B2": "Journal keeps the event",
-    "B3": "Dispatcher sends it on",
+    "B1": "Gateway authenticates the sender",
+    "B2": "Journal stores the event",
+    "B3": "Dispatcher sends it",
     "B4": "Receipt collects the acks",
 }
 
 
 @dataclass(frozen=True, slots=True)
 class Station:
-    """A boundary on the line at the top: `passage` is passed, stopped or ahead, `reached` the same of the way to it;
-    `at_x` is its place in time."""
+    """A stage at the top of the diagram.
+
+    `passage` is passed, stopped or ahead, and `reached` is the same for the line leading to it. `at_x` is its position
+    on the time axis.
+    """
 
     x: float
     name: str
-    does: str
+    role: str
     passage: str
     reached: str
-    said: str
+    summary: str
     detail: str
     at_x: float | None
 
 
 @dataclass(frozen=True, slots=True)
 class Piece:
-    """A stretch of a lane: a line (`height` 0) or a phase of an attempt; `words` stand above where there is room."""
+    """A line (`height` 0) or a phase of an attempt. `label` is empty if it would not fit."""
 
     x: float
     width: float
     height: float
     kind: str
     title: str
-    words: str = ""
+    label: str = ""
 
     @property
     def end(self) -> float:
-        """Where it ends."""
         return self.x + self.width
 
 
 @dataclass(frozen=True, slots=True)
 class Sign:
-    """What happened at an instant."""
+    """An icon for something that happened at one point in time."""
 
     x: float
     kind: str
@@ -115,44 +115,44 @@ class Sign:
 
 
 @dataclass(frozen=True, slots=True)
-class Lane:
-    """One consumer's part; `top` is its upper edge, `y` the height of its line."""
+class Swimlane:
+    """One delivery's row. `top` is its upper edge and `y` is the position of its line."""
 
     top: float
     y: float
     name_x: float
     name: str
     full_name: str
-    standing: str
+    status_text: str
     is_stopped: bool
-    pieces: tuple[Piece, ...]
-    signs: tuple[Sign, ...]
+    segments: tuple[Piece, ...]
+    markers: tuple[Sign, ...]
 
     def kinds(self) -> Iterator[str]:
-        """What occurs in it."""
-        yield from (each.kind for each in self.pieces)
-        yield from (each.kind for each in self.signs)
+        """Yield the kind of every segment and marker."""
+        yield from (each.kind for each in self.segments)
+        yield from (each.kind for each in self.markers)
 
 
 @dataclass(frozen=True, slots=True)
 class Told:
-    """A delivery with the steps of its lane, and how it stands in a few words."""
+    """A delivery with its steps and a short status."""
 
     delivery: Json
     steps: Sequence[Step]
-    standing: str
+    status_text: str
 
 
 @dataclass(frozen=True, slots=True)
 class Drawing:
-    """The picture. `trunk_x` is where the line goes down to the lanes, `closed_x` where they meet again."""
+    """The complete layout. The line branches into the rows at `trunk_x`, and they rejoin at `closed_x`."""
 
     height: float
     scale: Scale
     ticks: tuple[Tick, ...]
     stations: tuple[Station, ...]
-    lanes: tuple[Lane, ...]
-    lanes_end: float
+    swimlanes: tuple[Swimlane, ...]
+    swimlanes_end: float
     routed_x: float | None
     accepted_x: float | None
     trunk_x: float | None
@@ -164,27 +164,26 @@ class Drawing:
 
     @property
     def shows_phases(self) -> bool:
-        """Whether the phases of any attempt are long enough to be seen."""
+        """Return whether any attempt is wide enough to show its phases."""
         return any(kind in self.kinds for kind, *_ in PHASES)
 
 
 def draw(receipt: Json, told: Sequence[Told], now_ms: float) -> Drawing:
-    """The picture of a receipt with the lanes that are told."""
     at = {entry["what"]: float(entry["at_ms"]) for entry in reversed(receipt["timeline"])}
     is_moving = any(_is_moving(each.steps) for each in told)
     begin = at.get("routed", at.get("committed", 0.0))
     moments = [*(step.end for each in told for step in each.steps), *at.values(), *([now_ms] if is_moving else ())]
     scale = fitting(begin, max(moments, default=0.0))
     closed_x = scale.x(at["closed"]) if "closed" in at else None
-    lanes = tuple(_lane(each, number, scale, closed_x) for number, each in enumerate(told))
-    lanes_end = LANES_Y + LANE_HEIGHT * len(lanes)
+    swimlanes = tuple(_lane(each, number, scale, closed_x) for number, each in enumerate(told))
+    swimlanes_end = LANES_Y + LANE_HEIGHT * len(swimlanes)
     return Drawing(
-        height=lanes_end + BELOW,
+        height=swimlanes_end + BELOW,
         scale=scale,
         ticks=scale.ticks(),
         stations=tuple(_stations(receipt, scale)),
-        lanes=lanes,
-        lanes_end=lanes_end,
+        swimlanes=swimlanes,
+        swimlanes_end=swimlanes_end,
         routed_x=_place(scale, at, "routed", "committed"),
         accepted_x=_place(scale, at, "accepted"),
         trunk_x=scale.x(told[0].steps[0].end) if told else None,
@@ -192,7 +191,7 @@ def draw(receipt: Json, told: Sequence[Told], now_ms: float) -> Drawing:
         is_whole=str(receipt["outcome"]).startswith("delivered"),
         now_x=scale.x(now_ms) if is_moving else None,
         redriven=len({entry["at_ms"] for entry in receipt["timeline"] if entry["what"] == "redriven"}),
-        kinds=frozenset(kind for lane in lanes for kind in lane.kinds()),
+        kinds=frozenset(kind for swimlane in swimlanes for kind in swimlane.kinds()),
     )
 
 
@@ -209,11 +208,11 @@ def _stations(receipt: Json, scale: Scale) -> Iterator[Station]:
     details = {
         "B1": str(receipt["source"]),
         "B2": str(receipt["journal_pos"]),
-        "B3": f"rules v{receipt['rules_version']}, {count} consumer{'' if count == 1 else 's'}",
+        "B3": f"rules v{receipt['rules_version']}, {count} endpoint{'' if count == 1 else 's'}",
         "B4": str(receipt["outcome"] or (f"closes at {count}/{count} acks" if count else "open")),
     }
     for x, boundary in zip(STATIONS, boundaries(receipt), strict=True):
-        # a dead letter stops at B3, but the event has come there if it was routed to anybody
+        # A dead letter stops at B3, but any routed event has reached that stage.
         was_reached = boundary.code == "B3" and count > 0
         yield _station(x, boundary, details[boundary.code], scale, was_reached=was_reached)
 
@@ -223,10 +222,10 @@ def _station(x: float, boundary: Boundary, detail: str, scale: Scale, *, was_rea
     return Station(
         x=x,
         name=f"{boundary.code} {boundary.name}",
-        does=_DOES[boundary.code],
+        role=_DOES[boundary.code],
         passage=_PASSAGES[boundary.passage],
         reached="passed" if was_reached else _PASSAGES[boundary.passage],
-        said=f"+{boundary.said}" if is_time else boundary.said,
+        summary=f"+{boundary.said}" if is_time else boundary.said,
         detail=_cut(detail, 28),
         at_x=None if boundary.at_ms is None else scale.x(boundary.at_ms),
     )
@@ -236,34 +235,34 @@ def _cut(text: str, most: int) -> str:
     return text if len(text) <= most else text[: most - 1] + "\N{HORIZONTAL ELLIPSIS}"
 
 
-def _lane(told: Told, number: int, scale: Scale, closed_x: float | None) -> Lane:
+def _lane(told: Told, number: int, scale: Scale, closed_x: float | None) -> Swimlane:
     top = LANES_Y + LANE_HEIGHT * number
     name = str(told.delivery["consumer"])
-    pieces = list(_merged(_pieces(told.steps, scale)))
+    segments = list(_merged(_pieces(told.steps, scale)))
     last = told.steps[-1]
     trunk_x = scale.x(told.steps[0].end)
     name_x = trunk_x + _GAP if trunk_x < WIDTH / 2 else LEFT + _GAP
-    room = (RIGHT - _LETTER * (len(told.standing) + 3) if trunk_x < WIDTH / 2 else trunk_x) - name_x
+    room = (RIGHT - _LETTER * (len(told.status_text) + 3) if trunk_x < WIDTH / 2 else trunk_x) - name_x
     if last.mark is Mark.ACKED and closed_x is not None and closed_x > scale.x(last.end):
         at = scale.x(last.end)
-        pieces.append(Piece(at, closed_x - at, 0.0, "proved", "acked; the receipt waits for the others"))
-    return Lane(
+        segments.append(Piece(at, closed_x - at, 0.0, "proved", "acked; waiting for the other endpoints"))
+    return Swimlane(
         top=top,
         y=top + LANE_LINE,
         name_x=name_x,
         name=_cut(name, max(int(room / _NAME_LETTER), _FEWEST_LETTERS)),
         full_name=name,
-        standing=told.standing,
+        status_text=told.status_text,
         is_stopped=told.delivery["status"] == "dead",
-        pieces=tuple(pieces),
-        signs=tuple(_thinned(_signs(told.steps, scale))),
+        segments=tuple(segments),
+        markers=tuple(_thinned(_signs(told.steps, scale))),
     )
 
 
 def _pieces(steps: Sequence[Step], scale: Scale) -> Iterator[Piece]:
     for before, step in pairwise(steps):
         if before.mark is Mark.FAILED and before.then is Line.ON_ITS_WAY:
-            # no backoff follows a last attempt, only the record of its dead letter
+            # The last attempt is followed by the dead-letter record, not by a backoff.
             until_dead = _stretch(before.end, step.start, before.then, "stopped; recorded after", scale)
             yield from (replace(piece, kind="stopped") for piece in until_dead)
         else:
@@ -276,8 +275,8 @@ def _pieces(steps: Sequence[Step], scale: Scale) -> Iterator[Piece]:
 
 
 def _why(step: Step) -> str:
-    """What a delivery waits for now, which its last step says first."""
-    return step.facts[0].removeprefix("waits: ") if step.line is Line.GATE and step.facts else ""
+    """Return the reason for the current wait, which is the step's first fact."""
+    return step.facts[0].removeprefix("waiting: ") if step.line is Line.GATE and step.facts else ""
 
 
 def _stretch(start: float, end: float, line: Line, why: str, scale: Scale) -> Iterator[Piece]:
@@ -285,13 +284,13 @@ def _stretch(start: float, end: float, line: Line, why: str, scale: Scale) -> It
     x, width = scale.x(start), scale.x(end) - scale.x(start)
     if kind is None or width <= 0:
         return
-    words = f"{why or line.value} {span(end - start)}"
-    shown = words if kind != "went" and width > _LETTER * (len(words) + 2) else ""
-    yield Piece(x, width, 0.0, kind, words, shown)
+    label = f"{why or line.value} {span(end - start)}"
+    shown = label if kind != "went" and width > _LETTER * (len(label) + 2) else ""
+    yield Piece(x, width, 0.0, kind, label, shown)
 
 
 def _phases(step: Step, attempt: Json, scale: Scale) -> Iterator[Piece]:
-    """An attempt's phases one after the other; as one where they are too short to be seen."""
+    """Yield an attempt's phases in order, or one segment if they are too short to see."""
     title = ", ".join(fact for fact in step.facts if fact)
     start, end = scale.x(step.start), scale.x(step.end)
     if end - start < _ATTEMPT_WIDTH:
@@ -309,14 +308,14 @@ def _phases(step: Step, attempt: Json, scale: Scale) -> Iterator[Piece]:
         yield Piece(x, end - x, PHASES[1][3], "rest", title)
 
 
-def _merged(pieces: Iterable[Piece]) -> Iterator[Piece]:
-    """Pieces that lie in the same place as one, so that there are no more of them than can be seen."""
+def _merged(segments: Iterable[Piece]) -> Iterator[Piece]:
+    """Merge overlapping segments, which bounds their number."""
     kept: Piece | None = None
-    for piece in pieces:
+    for piece in segments:
         if kept is not None and piece.end - kept.x < _ATTEMPT_WIDTH + 1:
             end = max(kept.end, piece.end)
             stronger = piece if piece.height > kept.height else kept
-            kept = Piece(kept.x, end - kept.x, stronger.height, stronger.kind, stronger.title, stronger.words)
+            kept = Piece(kept.x, end - kept.x, stronger.height, stronger.kind, stronger.title, stronger.label)
             continue
         if kept is not None:
             yield kept
@@ -333,10 +332,10 @@ def _signs(steps: Sequence[Step], scale: Scale) -> Iterator[Sign]:
             yield Sign(scale.x(step.end), kind, title)
 
 
-def _thinned(signs: Iterable[Sign]) -> list[Sign]:
-    """Of signs in one place the first of each kind, and none that another one covers."""
+def _thinned(markers: Iterable[Sign]) -> list[Sign]:
+    """Keep the first marker of each kind at each position, and drop superseded markers."""
     kept: list[Sign] = []
-    for sign in signs:
+    for sign in markers:
         near = [each for each in kept[-len(_SIGNS) :] if sign.x - each.x < _NEAR]
         if any(each.kind == sign.kind for each in near):
             continue
@@ -346,10 +345,10 @@ def _thinned(signs: Iterable[Sign]) -> list[Sign]:
     return _side_by_side(kept)
 
 
-def _side_by_side(signs: list[Sign]) -> list[Sign]:
-    """Signs of different kinds that would cover each other, the earlier one moved to the left by its width."""
-    moved = signs[-1:]
-    for sign in reversed(signs[:-1]):
+def _side_by_side(markers: list[Sign]) -> list[Sign]:
+    """Shift the earlier of two overlapping markers to the left."""
+    moved = markers[-1:]
+    for sign in reversed(markers[:-1]):
         follower = moved[0]
         is_covered = follower.x - sign.x < _SIGN and follower.kind != sign.kind
         x = max(follower.x - _SIGN, LEFT) if is_covered else min(sign.x, follower.x)

@@ -1,7 +1,7 @@
-"""A payload as a person reads it: pretty where it is JSON, as it came, or as hex.
+"""Format a payload as indented JSON, raw text or hex.
 
-Owns that form. Pure. Invariants: no token of a payload is changed by making it pretty, so numbers are as exact and keys
-in the order as they came; what could deceive a reader is shown by its number; and what is shown is bounded.
+Indenting changes only whitespace, so numbers and key order are preserved. Invisible characters are shown as code
+points. The output size is bounded.
 """
 
 from __future__ import annotations
@@ -13,10 +13,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 MOST_SHOWN = 64 * 1024
-"""Bytes of text that are shown."""
 
 MOST_HEX = 4 * 1024
-"""Bytes that are shown as hex."""
 
 _DEEPEST = 64
 _MOST_PRETTY = 4 * MOST_SHOWN
@@ -29,10 +27,7 @@ _HARMLESS = "\t\n\r\u200c\u200d"
 
 @dataclass(frozen=True, slots=True)
 class Shown:
-    """What is shown of a payload of `size` bytes: `pretty` where it is JSON, `raw` where it is text, else `hex`.
-
-    `shown` is how many bytes of it stand there.
-    """
+    """A payload of `size` bytes, of which `shown` are displayed: `pretty` for JSON, `raw` for text, otherwise `hex`."""
 
     size: int
     shown: int
@@ -42,12 +37,10 @@ class Shown:
 
     @property
     def is_whole(self) -> bool:
-        """Whether nothing was left out."""
         return self.shown == self.size
 
 
 def shown(body: bytes) -> Shown:
-    """The payload, as far as it is shown."""
     part = body[:MOST_SHOWN]
     text = _text(part, is_whole=len(part) == len(body))
     if text is None:
@@ -58,7 +51,7 @@ def shown(body: bytes) -> Shown:
 
 
 def visible(text: str) -> str:
-    """Text with what steers or hides it, such as characters that turn the direction of writing, as numbers."""
+    """Replace control and formatting characters, such as bidirectional overrides, with their code points."""
     if text.isascii() and text.isprintable():
         return text
     return "".join(each if _is_harmless(each) else f"[U+{ord(each):04X}]" for each in text)
@@ -69,7 +62,7 @@ def _is_harmless(letter: str) -> bool:
 
 
 def _text(part: bytes, *, is_whole: bool) -> str | None:
-    """It as UTF-8; None if it is something else. What was cut may end within a letter."""
+    """Decode UTF-8, or return None for binary data. A truncated payload may end inside a character."""
     for cut in range(1 if is_whole else 4):
         try:
             text = part[: len(part) - cut].decode()
@@ -80,7 +73,7 @@ def _text(part: bytes, *, is_whole: bool) -> str | None:
 
 
 def _pretty(text: str) -> str | None:
-    """JSON with a line for each member; None if it is none, or would be too deep or too long to be read."""
+    """Indent JSON. Return None if the text is not JSON, is nested too deeply or would become too long."""
     try:
         json.loads(text, parse_int=str, parse_float=str, parse_constant=_refuse)
     except (ValueError, RecursionError):
@@ -99,10 +92,10 @@ def _refuse(name: str) -> str:
     raise ValueError(name)
 
 
-def _laid_out(words: list[str]) -> Iterator[str]:
-    """The tokens as they are, with the space between them made anew."""
+def _laid_out(label: list[str]) -> Iterator[str]:
+    """Yield the tokens unchanged, with new whitespace between them."""
     depth, before = 0, ","
-    for word in words:
+    for word in label:
         if word in ("]", "}"):
             depth -= 1
             if before not in ("[", "{"):

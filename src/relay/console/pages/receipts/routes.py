@@ -1,7 +1,6 @@
-"""One receipt: why the event has not arrived, its line through the boundaries, its envelope and its payload.
+"""The receipt page, its live updates and the payload download.
 
-Owns the page, its live part and the download. What changes something is in `receipt_actions`. Invariants: nothing that
-a sender or a receiver wrote is markup, nor a file that a browser would open; and what is told is the API's.
+Content from senders and receivers is never served as markup or as a file that a browser would open.
 """
 
 from __future__ import annotations
@@ -13,16 +12,16 @@ from typing import Any
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.calls import Api, ApiRefused
 from relay.console.feeds import OVER, Event
 from relay.console.pages.events.routes import receipt_url
 from relay.console.pages.receipts import payloads
-from relay.console.pages.receipts.loader import FIELDS, Seen, Selection, Watch, Watched, look, path_of, require_consumer
+from relay.console.pages.receipts.loader import FIELDS, Seen, Selection, Watch, Watched, look, require_consumer
 from relay.console.pages.receipts.view import durability, envelope, redrive_button, story
 from relay.console.rendering import render
-from relay.console.requests import Visit, frame_of, visited
+from relay.console.requests import Visit, frame_of, if_found, visited
+from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.web.problems import ErrorCode
+from relay.services.receipts.service import get_payload, get_receipt
 
 PATH = "/console/receipts/{id}"
 
@@ -30,27 +29,27 @@ LOOK_EVERY_SECONDS = 2.0
 
 
 async def show_receipt(visit: Visit) -> Response:
-    """The page."""
-    receipt_id = visit.request.path_params["id"]
+    receipt_id = visit.path_id(ids.RECEIPT)
     selection = Selection.read(visit.request.query_params)
-    seen, payload = await asyncio.gather(look(visit.api, receipt_id, selection), _payload(visit.api, receipt_id))
-    url = receipt_url(seen.receipt["receipt_id"])
+    seen, payload = await asyncio.gather(
+        look(visit.client, receipt_id, selection), if_found(get_payload(visit.client, receipt_id))
+    )
+    url = receipt_url(seen.receipt.receipt_id)
     asked = f"?{visit.request.url.query}" if visit.request.url.query else ""
     return visit.page(
-        "receipt.html",
-        title=seen.receipt["type"],
+        "receipts/detail.html",
+        title=seen.receipt.type,
         receipt=seen.receipt,
         live_url=f"{url}/live{asked}",
         page_url=f"{url}{asked}",
         envelope=envelope(seen.receipt),
         durability=durability(seen.receipt),
-        payload=payload,
+        payload=None if payload is None else payloads.shown(payload.body),
         **_story(visit, seen, selection),
     )
 
 
 def _story(visit: Visit, seen: Seen, selection: Selection) -> dict[str, Any]:
-    """What the live part needs."""
     return {
         "story": story(seen, selection, visit.deps.ambient.now()),
         "may_ack": Scope.INGEST in visit.caller.scopes,
@@ -58,45 +57,33 @@ def _story(visit: Visit, seen: Seen, selection: Selection) -> dict[str, Any]:
     }
 
 
-async def _payload(api: Api, receipt_id: str) -> payloads.Shown | None:
-    """The payload as far as it is shown; None where it was pruned meanwhile."""
-    try:
-        body, _ = await api.get_bytes(f"{path_of(receipt_id)}/payload")
-    except ApiRefused as refused:
-        if refused.code is not ErrorCode.NOT_FOUND:
-            raise
-        return None
-    return payloads.shown(body)
-
-
 async def watch_receipt(visit: Visit) -> Response:
-    """The story anew whenever it has changed, until the receipt is closed."""
-    receipt_id = visit.request.path_params["id"]
+    """Stream the receipt's changes until it closes."""
+    receipt_id = visit.path_id(ids.RECEIPT)
     selection = Selection.read(visit.request.query_params)
     joined_at = visit.deps.ambient.monotonic()
-    as_it_is = await visit.api.get(path_of(receipt_id))
+    as_it_is = await get_receipt(visit.client, receipt_id)
     require_consumer(as_it_is, selection.consumer)
 
     def write(watched: Watched) -> Iterator[Event]:
         seen = watched.seen
         if watched.read_by < joined_at and seen.receipt != as_it_is:
-            return  # what others saw last is over, which the next look tells to all
+            return  # The shared snapshot is stale. The next poll sends a new one.
         view = {**frame_of(visit.request, visit.deps, visit), **_story(visit, seen, selection)}
-        yield Event("story", render("parts/story.html", view))
-        if seen.receipt["state"] == "closed":
+        yield Event("story", render("receipts/story.html", view))
+        if seen.receipt.state == "closed":
             yield OVER
 
-    watch = Watch(visit.api, receipt_id, selection, visit.deps.ambient.monotonic)
+    watch = Watch(visit.client, receipt_id, selection, visit.deps.ambient.monotonic)
     return visit.stream(("receipt", receipt_id, selection), watch, every=LOOK_EVERY_SECONDS, write=write)
 
 
 async def download_payload(visit: Visit) -> Response:
-    """The payload as a file of text, whatever its sender calls it."""
-    receipt_id = visit.request.path_params["id"]
-    body, _ = await visit.api.get_bytes(f"{path_of(receipt_id)}/payload")
-    # the API has found it, so the id is made of letters and digits
-    named = f'attachment; filename="{receipt_id}.txt"'
-    return Response(body, media_type="text/plain", headers={"content-disposition": named})
+    """Return the payload as plain text, regardless of its declared content type."""
+    receipt_id = visit.path_id(ids.RECEIPT)
+    payload = await get_payload(visit.client, receipt_id)
+    named = f'attachment; filename="{ids.write(ids.RECEIPT, receipt_id)}.txt"'
+    return Response(payload.body, media_type="text/plain", headers={"content-disposition": named})
 
 
 routes = [

@@ -1,8 +1,4 @@
-"""A scale of time for a picture: from milliseconds since the request to a place, and round times along it.
-
-Owns the choice between a linear and a logarithmic scale. Pure. Invariant: it never runs back, and stays between its
-ends.
-"""
+"""Map milliseconds since the request to positions on a linear or logarithmic time axis."""
 
 from __future__ import annotations
 
@@ -13,10 +9,10 @@ from math import floor, log1p, log10
 from relay.web.story.durations import TICKS
 
 LEFT, RIGHT = 26.0, 974.0
-"""Where time begins and ends in the picture."""
+"""The ends of the axis."""
 
 LINEAR_WITHIN = 50.0
-"""Time is drawn linear where the way to B3 has at least one part in so many of the whole."""
+"""The scale is linear if the total time is at most this multiple of the time to reach B3."""
 
 _LOG_UNIT_MS = 1.0
 _SHORTEST_MS = 1.0
@@ -26,7 +22,7 @@ _TICK_ROOM = 64.0
 
 @dataclass(frozen=True, slots=True)
 class Tick:
-    """A round time on the scale."""
+    """A labeled position on the axis."""
 
     x: float
     name: str
@@ -34,25 +30,24 @@ class Tick:
 
 @dataclass(frozen=True, slots=True)
 class Scale:
-    """From milliseconds since the request to a place, linear or logarithmic; `last` is at the right end."""
+    """A time axis whose right end is at `last` milliseconds."""
 
     last: float
     is_linear: bool
 
     def x(self, milliseconds: float) -> float:
-        """Where that time is; what is before the request or after the end is put there."""
+        """Return the position of a time, clamped to the axis."""
         at = min(max(milliseconds, 0.0), self.last)
         part = at / self.last if self.is_linear else log1p(at / _LOG_UNIT_MS) / log1p(self.last / _LOG_UNIT_MS)
         return round(LEFT + (RIGHT - LEFT) * part, 2)
 
     @property
-    def words(self) -> str:
-        """What the scale is, as the picture says it."""
-        kind = "linear" if self.is_linear else "logarithmic: a long wait looks shorter than it was"
+    def label(self) -> str:
+        kind = "linear" if self.is_linear else "logarithmic, so long waits look shorter than they were"
         return f"time since the request reached the gateway, {kind}"
 
     def ticks(self) -> tuple[Tick, ...]:
-        """Round times, as many as have room."""
+        """Return as many ticks at round times as fit."""
         kept: list[Tick] = [Tick(self.x(0.0), "0")]
         for at, name in self._round():
             tick = Tick(self.x(at), name)
@@ -72,6 +67,6 @@ class Scale:
 
 
 def fitting(begin: float, last: float) -> Scale:
-    """The scale for a story whose first part ends at `begin` and whose last moment is `last`."""
+    """Choose the scale for an event that was routed at `begin` and last changed at `last`."""
     last = max(last, _SHORTEST_MS)
     return Scale(last, last <= LINEAR_WITHIN * max(begin, _SHORTEST_MS))

@@ -1,11 +1,12 @@
-"""What a receipt's page says: the story in words and in a picture, from the JSON of the API.
+"""Build the receipt page's view model.
 
-Owns these words. Pure. Invariants: the page says in words whatever the picture shows; and it is bounded, however many
-consumers and attempts there are.
+Everything in the diagram also appears as text. The page's size is bounded, however many deliveries and attempts there
+are.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -16,9 +17,11 @@ from relay.console.pages.events.routes import State, receipt_url, state_of
 from relay.console.pages.receipts.diagram import PHASES, Drawing, Told, draw
 from relay.console.pages.receipts.loader import ROWS, SHOWS, Seen, Selection
 from relay.console.pages.receipts.payloads import visible
+from relay.console.rendering import as_json
+from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptShown
 from relay.web import timestamps
 from relay.web.story.durations import between, read_instant, span
-from relay.web.story.explanation import why
+from relay.web.story.explanation import due_time, why
 from relay.web.story.limits import PAUSED, gate_words
 from relay.web.story.stages import has_no_endpoint, is_dead, is_missing
 from relay.web.story.timeline import steps, what_came
@@ -26,22 +29,21 @@ from relay.web.story.timeline import steps, what_came
 Json = Mapping[str, Any]
 
 MOST_MOMENTS = 200
-"""Moments of the story that are told in words."""
 
 FIRST_ATTEMPTS, LAST_ATTEMPTS = 4, 12
 FIRST_OF_ONE, LAST_OF_ONE = 20, 80
-"""Attempts of a lane that are told: the first and the last, more of them where one consumer is looked at alone."""
+"""The number of first and last attempts listed per delivery. More are listed if a single endpoint is selected."""
 
 STRIP = 120.0
-"""How wide the longest attempt's phases are drawn."""
+"""Width of the phase bar of the longest attempt."""
 
-_GENTLE = {None, "retry", "ack"}
+_GENTLE = {"retry", "ack"}
 _SHOWN = {"missing": "not acked", "dead": "dead letters", "acked": "acked"}
 
 
 @dataclass(frozen=True, slots=True)
 class Way:
-    """A link to a part of the consumers, with how many there are; the one that is looked at has no url."""
+    """A link that filters the deliveries. The active filter has no URL."""
 
     name: str
     count: int
@@ -50,7 +52,7 @@ class Way:
 
 @dataclass(frozen=True, slots=True)
 class ConsumerRow:
-    """A consumer in the table; `url` leads to it alone."""
+    """A row in the table of deliveries. `url` selects only this delivery."""
 
     consumer: str
     url: str
@@ -71,10 +73,10 @@ class ConsumerRow:
 
 @dataclass(frozen=True, slots=True)
 class Phase:
-    """A phase of an attempt, drawn from `x` on; `words` say how long it took."""
+    """A phase of an attempt, drawn as a bar that starts at `x`."""
 
     kind: str
-    words: str
+    label: str
     x: float
     width: float
     height: float
@@ -82,7 +84,7 @@ class Phase:
 
 @dataclass(frozen=True, slots=True)
 class AttemptRow:
-    """An attempt, or a wait behind a gate (`is_wait`)."""
+    """An attempt, or a deferral if `is_wait` is true."""
 
     number: int
     generation: int
@@ -90,7 +92,7 @@ class AttemptRow:
     after: str
     state: State
     is_wait: bool
-    said: str
+    summary: str
     phases: tuple[Phase, ...]
     total: str
     snippet: str | None
@@ -99,7 +101,7 @@ class AttemptRow:
 
 @dataclass(frozen=True, slots=True)
 class LaneView:
-    """A consumer's attempts, the first and the last of them; `left_out` counts those between, after `before` rows."""
+    """A delivery's first and last attempts. `left_out` attempts are omitted after the first `before` rows."""
 
     consumer: str
     delivery_id: str
@@ -112,7 +114,7 @@ class LaneView:
 
 @dataclass(frozen=True, slots=True)
 class MomentRow:
-    """A line of the story."""
+    """A row in the timeline table."""
 
     boundary: str
     what: str
@@ -122,187 +124,201 @@ class MomentRow:
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """A field of the envelope, with who set it and what for."""
+    """An envelope field, with its origin and purpose."""
 
     name: str
     value: str
-    who: str
+    set_by: str
     note: str
 
 
 @dataclass(frozen=True, slots=True)
 class StoryView:
-    """What changes while the receipt is open."""
+    """The part of the page that changes while the receipt is open."""
 
     url: str
     state: State
-    why: str
+    why: tuple[tuple[str, str | None], ...]
     is_stopped: bool
     is_open: bool
     as_of: str
     drawing: Drawing
-    described: str
+    text_alternative: str
     moments: tuple[MomentRow, ...]
-    moments_left_out: int
-    ways: tuple[Way, ...]
+    timeline_left_out: int
+    links: tuple[Way, ...]
     consumers: tuple[ConsumerRow, ...]
     consumer: str | None
     newer: str | None
     older: str | None
-    lanes: tuple[LaneView, ...]
-    lanes_left_out: int
+    swimlanes: tuple[LaneView, ...]
+    swimlanes_left_out: int
     can_redrive: bool
     can_discard: bool
 
 
 class Buttons:
-    """What a person does, by the names of the buttons on the page."""
+    """Names the console's buttons in explanations."""
 
     def redrive(self, _: Json, consumer: str | None) -> str:
-        """To send an event again."""
         return f"\N{LEFT DOUBLE QUOTATION MARK}{redrive_button(consumer)}\N{RIGHT DOUBLE QUOTATION MARK}"
 
     def discard(self, _: Json) -> str:
-        """To give a dead letter up."""
         return "\N{LEFT DOUBLE QUOTATION MARK}Discard\N{RIGHT DOUBLE QUOTATION MARK}"
 
     def resume(self, delivery: Json) -> str:
-        """To let an endpoint go on."""
         of = delivery["consumer"]
-        return f"\N{LEFT DOUBLE QUOTATION MARK}Resume\N{RIGHT DOUBLE QUOTATION MARK} on the page of the endpoint {of}"
+        return f"\N{LEFT DOUBLE QUOTATION MARK}Resume\N{RIGHT DOUBLE QUOTATION MARK} on the endpoint page for {of}"
 
 
 def redrive_button(consumer: str | None) -> str:
-    """The name of the button that sends an event again."""
     return "Re-drive" if consumer is None else f"Re-drive to {consumer}"
 
 
 def story(seen: Seen, selection: Selection, now: datetime) -> StoryView:
-    """What a look saw, as it is told at that moment."""
     receipt = seen.receipt
-    received_at = read_instant(receipt["received_at"])
+    document = as_json(receipt)
+    endpoints = {key: as_json(each) for key, each in seen.endpoints.items()}
+    received_at = read_instant(receipt.received_at)
     chosen = selection.page(receipt)
-    laned = [each for each in chosen if each["id"] in seen.attempts]
-    acked = {each["delivery_id"]: f"+{span(each['at_ms'])}" for each in receipt["timeline"] if each["what"] == "acked"}
+    laned = [each for each in chosen if each.id in seen.attempts]
+    acked = {each.delivery_id: f"+{span(each.at_ms)}" for each in receipt.timeline if each.what == "acked"}
     told = [
-        Told(each, steps(receipt, each, seen.attempts[each["id"]], now), standing(each, acked.get(each["id"])))
+        Told(
+            as_json(each),
+            steps(document, as_json(each), map(as_json, seen.attempts[each.id]), now),
+            status_text(each, acked.get(each.id)),
+        )
         for each in laned
     ]
-    drawing = draw(receipt, told, between(received_at, now))
+    drawing = draw(document, told, between(received_at, now))
     total = len(selection.of(receipt))
-    moments = list(_moments(receipt, {each["consumer"] for each in chosen}))
-    url = receipt_url(receipt["receipt_id"])
+    moments = list(_moments(receipt, {each.consumer for each in chosen}))
+    url = receipt_url(receipt.receipt_id)
     return StoryView(
         url=url,
         state=state_of(receipt),
-        why=why(receipt, seen.endpoints, now, Buttons()),
+        why=tuple(_with_countdowns(why(document, endpoints, now, Buttons()), receipt, now)),
         is_stopped=_is_stopped(receipt),
-        is_open=receipt["state"] == "open",
+        is_open=receipt.state == "open",
         as_of=timestamps.write(now),
         drawing=drawing,
-        described=_described(drawing),
+        text_alternative=_described(drawing),
         moments=tuple(moments[:MOST_MOMENTS]),
-        moments_left_out=max(len(moments) - MOST_MOMENTS, 0),
-        ways=tuple(_ways(receipt, selection, url)),
-        consumers=tuple(_consumer(each, acked.get(each["id"]), url) for each in chosen),
+        timeline_left_out=max(len(moments) - MOST_MOMENTS, 0),
+        links=tuple(_ways(receipt, selection, url)),
+        consumers=tuple(_consumer(each, acked.get(each.id), url) for each in chosen),
         consumer=selection.consumer,
         newer=_place(url, selection, selection.start - ROWS) if selection.start else None,
         older=_place(url, selection, selection.start + ROWS) if selection.start + ROWS < total else None,
-        lanes=tuple(_lanes(laned, seen, selection, received_at)),
-        lanes_left_out=total - len(laned),
-        can_redrive=not receipt["deliveries"] or any(map(can_redrive, receipt["deliveries"])),
+        swimlanes=tuple(_lanes(laned, seen, selection, received_at)),
+        swimlanes_left_out=total - len(laned),
+        can_redrive=not receipt.deliveries or any(map(can_redrive, receipt.deliveries)),
         can_discard=_waits_for_somebody(receipt),
     )
 
 
-def _waits_for_somebody(receipt: Json) -> bool:
-    """Whether anything of it is a dead letter, the event itself included."""
-    is_unrouted = not receipt["deliveries"] and receipt["state"] == "open"
-    return is_unrouted or any(map(is_dead, receipt["deliveries"]))
+def _with_countdowns(explanation: str, receipt: ReceiptShown, now: datetime) -> Iterator[tuple[str, str | None]]:
+    """Split the explanation into `(text, due time)` parts, so that the browser can count the relative times down."""
+    times = {each.next_attempt_at for each in receipt.deliveries if each.next_attempt_at}
+    phrases = {phrase: at for at in times if (phrase := ", ".join(due_time(at, now))) in explanation}
+    for part in re.split(f"({'|'.join(map(re.escape, phrases))})", explanation) if phrases else [explanation]:
+        if part in phrases:
+            absolute, relative = due_time(phrases[part], now)
+            yield f"{absolute}, ", None
+            yield relative, phrases[part]
+        else:
+            yield part, None
 
 
-def can_redrive(delivery: Json) -> bool:
-    """Whether a re-drive of its receipt would send it again."""
-    if delivery["acked_at"] is not None or has_no_endpoint(delivery):
+def _waits_for_somebody(receipt: ReceiptShown) -> bool:
+    """Return whether the event or any of its deliveries is in the dead-letter queue."""
+    is_unrouted = not receipt.deliveries and receipt.state == "open"
+    return is_unrouted or any(is_dead(as_json(each)) for each in receipt.deliveries)
+
+
+def can_redrive(delivery: DeliveryShown) -> bool:
+    """Return whether re-driving the receipt would send this delivery again."""
+    if delivery.acked_at is not None or has_no_endpoint(as_json(delivery)):
         return False
-    match delivery["status"]:
+    match delivery.status:
         case "in_flight":
-            return bool(delivery["waiting_for"] == "ack")
+            return delivery.waiting_for == "ack"
         case "pending":
-            return bool(delivery["attempts"] > 0)
+            return delivery.attempts > 0
         case status:
-            return bool(status == "dead")
+            return status == "dead"
 
 
-def standing(delivery: Json, acked: str | None) -> str:
-    """How a delivery stands, in a few words; `acked` is when it was, after the request."""
-    match delivery["status"], delivery["waiting_for"]:
+def status_text(delivery: DeliveryShown, acked: str | None) -> str:
+    """Return a short status. `acked` is the formatted time from the request to the acknowledgment."""
+    match delivery.status, delivery.waiting_for:
         case "delivered", _:
             return "acked" if acked is None else f"acked {acked}"
         case "dead", _:
-            return f"{'given up' if delivery['discarded_at'] else 'dead letter'}: {delivery['reason']}"
+            return f"{'given up' if delivery.discarded_at else 'dead letter'}: {delivery.reason}"
         case "in_flight", "ack":
-            return "its ack is awaited"
+            return "waiting for ack"
         case "in_flight", _:
-            return f"attempt {delivery['attempts']} is under way"
+            return f"attempt {delivery.attempts} in progress"
         case _, None:
-            return "on its way"
+            return "in progress"
         case _, gate:
-            due = delivery["next_attempt_at"]
-            return f"waits: {gate}" + (f", next attempt at {due[11:19]}" if due else "")
+            due = delivery.next_attempt_at
+            return f"waiting: {gate}" + (f", next attempt at {due[11:19]}" if due else "")
 
 
-def _state(delivery: Json) -> State:
-    if delivery["status"] == "delivered":
+def _state(delivery: DeliveryShown) -> State:
+    if delivery.status == "delivered":
         return State("✓ acked", "good")
-    if delivery["status"] == "dead":
-        return State("✗ given up" if delivery["discarded_at"] else "✗ dead letter", "bad")
-    if delivery["waiting_for"] == PAUSED:
+    if delivery.status == "dead":
+        return State("✗ discarded" if delivery.discarded_at else "✗ dead letter", "bad")
+    if delivery.waiting_for == PAUSED:
         return State("‖ held", "warn")
-    waits = delivery["waiting_for"]
-    return State(f"… waits: {waits}", "warn") if waits else State("… on its way", "wait")
+    waits = delivery.waiting_for
+    return State(f"… waiting: {waits}", "warn") if waits else State("… in progress", "wait")
 
 
-def _is_stopped(receipt: Json) -> bool:
-    if receipt["state"] == "closed":
-        return not str(receipt["outcome"]).startswith("delivered")
-    held = (is_dead(each) or each["waiting_for"] == PAUSED for each in receipt["deliveries"])
-    return not receipt["deliveries"] or any(held)
+def _is_stopped(receipt: ReceiptShown) -> bool:
+    if receipt.state == "closed":
+        return not str(receipt.outcome).startswith("delivered")
+    held = (is_dead(as_json(each)) or each.waiting_for == PAUSED for each in receipt.deliveries)
+    return not receipt.deliveries or any(held)
 
 
-def _consumer(delivery: Json, acked: str | None, url: str) -> ConsumerRow:
-    waits = delivery["waiting_for"]
-    dead = f"{delivery['reason']} at {delivery['boundary']}" if delivery["status"] == "dead" else ""
-    is_done = delivery["status"] == "delivered"
+def _consumer(delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerRow:
+    waits = delivery.waiting_for
+    dead = f"{delivery.reason} at {delivery.boundary}" if delivery.status == "dead" else ""
+    is_done = delivery.status == "delivered"
     return ConsumerRow(
-        consumer=delivery["consumer"],
-        url=f"{url}?{urlencode({'consumer': delivery['consumer']})}",
-        endpoint_url=f"/console/endpoints/{quote(delivery['endpoint_id'], safe='')}",
-        delivery_id=delivery["id"],
+        consumer=delivery.consumer,
+        url=f"{url}?{urlencode({'consumer': delivery.consumer})}",
+        endpoint_url=f"/console/endpoints/{quote(delivery.endpoint_id, safe='')}",
+        delivery_id=delivery.id,
         state=_state(delivery),
-        attempts=delivery["attempts"],
-        generation=delivery["generation"],
+        attempts=delivery.attempts,
+        generation=delivery.generation,
         acked=acked if is_done and acked is not None else "",
-        acked_at=delivery["acked_at"],
-        next_attempt_at=delivery["next_attempt_at"],
-        waits=dead or str(waits or "") + ("" if waits in _GENTLE else f": {_gate(waits)}"),
-        error="" if is_done else visible(delivery["last_error"] or ""),
+        acked_at=delivery.acked_at,
+        next_attempt_at=delivery.next_attempt_at,
+        waits=dead or str(waits or "") + ("" if waits is None or waits in _GENTLE else f": {_gate(waits)}"),
+        error="" if is_done else visible(delivery.last_error or ""),
         can_redrive=can_redrive(delivery),
-        can_discard=is_dead(delivery),
+        can_discard=is_dead(as_json(delivery)),
         can_ack=not is_done and waits == "ack",
     )
 
 
 def _gate(gate: str) -> str:
-    return "a person holds it, or its own answer disabled it" if gate == PAUSED else gate_words(gate)
+    return "the endpoint is paused or disabled" if gate == PAUSED else gate_words(gate)
 
 
-def _ways(receipt: Json, selection: Selection, url: str) -> Iterator[Way]:
+def _ways(receipt: ReceiptShown, selection: Selection, url: str) -> Iterator[Way]:
     plain = selection == Selection(start=selection.start)
-    yield Way("all", len(receipt["deliveries"]), None if plain else url)
+    yield Way("all", len(receipt.deliveries), None if plain else url)
     for show, holds in SHOWS.items():
         is_here = selection.show == show and selection.consumer is None
-        count = sum(map(holds, receipt["deliveries"]))
+        count = sum(map(holds, receipt.deliveries))
         yield Way(_SHOWN[show], count, None if is_here else f"{url}?{urlencode({'show': show})}")
 
 
@@ -311,108 +327,109 @@ def _place(url: str, selection: Selection, start: int) -> str:
     return f"{url}?{urlencode({name: value for name, value in asked.items() if value})}#consumers"
 
 
-def _moments(receipt: Json, consumers: set[str]) -> Iterator[MomentRow]:
-    """The story, of the event as a whole and of these consumers."""
-    for entry in receipt["timeline"]:
-        if entry["consumer"] is None or entry["consumer"] in consumers:
-            what = str(entry["what"]).replace("_", " ")
-            yield MomentRow(entry["boundary"], what, f"+{span(entry['at_ms'])}", entry["consumer"] or "")
+def _moments(receipt: ReceiptShown, consumers: set[str]) -> Iterator[MomentRow]:
+    """Yield the timeline entries of the event itself and of the given endpoints."""
+    for entry in receipt.timeline:
+        if entry.consumer is None or entry.consumer in consumers:
+            what = str(entry.what).replace("_", " ")
+            yield MomentRow(entry.boundary, what, f"+{span(entry.at_ms)}", entry.consumer or "")
 
 
 def _described(drawing: Drawing) -> str:
-    """The picture in a paragraph, for those who do not see it."""
-    passed = (f"{each.name}: {each.passage}, {each.said}" for each in drawing.stations)
-    lanes = (f"{each.full_name}: {each.standing}" for each in drawing.lanes)
-    return ". ".join([*passed, *lanes]) + ". The tables below say the same."
+    """Describe the diagram for screen readers."""
+    passed = (f"{each.name}: {each.passage}, {each.summary}" for each in drawing.stations)
+    swimlanes = (f"{each.full_name}: {each.status_text}" for each in drawing.swimlanes)
+    return ". ".join([*passed, *swimlanes]) + ". The tables below contain the same information."
 
 
-def _lanes(laned: Sequence[Json], seen: Seen, selection: Selection, received_at: datetime) -> Iterator[LaneView]:
+def _lanes(
+    laned: Sequence[DeliveryShown], seen: Seen, selection: Selection, received_at: datetime
+) -> Iterator[LaneView]:
     first, last = (FIRST_OF_ONE, LAST_OF_ONE) if selection.consumer else (FIRST_ATTEMPTS, LAST_ATTEMPTS)
-    longest = max((_length(each) for lane in laned for each in seen.attempts[lane["id"]]), default=0.0)
+    longest = max((_length(each) for swimlane in laned for each in seen.attempts[swimlane.id]), default=0.0)
     for delivery in laned:
-        attempts = seen.attempts[delivery["id"]]
+        attempts = seen.attempts[delivery.id]
         left_out = max(len(attempts) - first - last, 0)
         kept = attempts if not left_out else [*attempts[:first], *attempts[-last:]]
         yield LaneView(
-            consumer=delivery["consumer"],
-            delivery_id=delivery["id"],
+            consumer=delivery.consumer,
+            delivery_id=delivery.id,
             state=_state(delivery),
             rows=tuple(_attempt(each, received_at, longest) for each in kept),
             before=first,
             left_out=left_out,
-            is_open=is_missing(delivery) or len(laned) == 1,
+            is_open=is_missing(as_json(delivery)) or len(laned) == 1,
         )
 
 
-def _length(attempt: Json) -> float:
-    return float((attempt["wait_ms"] or 0.0) + (attempt["total_ms"] or 0.0))
+def _length(attempt: AttemptShown) -> float:
+    return float((attempt.wait_ms or 0.0) + (attempt.total_ms or 0.0))
 
 
 _OUTCOMES = {
     "success": State("✓ 2xx", "good"),
-    "retryable": State("✗ failed, to be sent again", "warn"),
-    "permanent": State("✗ failed for good", "bad"),
-    "deferred": State("‖ waited", "wait"),
+    "retryable": State("✗ failed, retryable", "warn"),
+    "permanent": State("✗ failed permanently", "bad"),
+    "deferred": State("‖ deferred", "wait"),
 }
 
 
-def _attempt(attempt: Json, received_at: datetime, longest: float) -> AttemptRow:
-    is_wait = attempt["outcome_class"] == "deferred"
-    said = what_came(attempt)
+def _attempt(attempt: AttemptShown, received_at: datetime, longest: float) -> AttemptRow:
+    is_wait = attempt.outcome_class == "deferred"
+    summary = what_came(as_json(attempt))
     if is_wait:
-        said = f"{attempt['reason']} for {span(float(attempt['deferred_for_ms'] or 0))}"
+        summary = f"{attempt.reason} for {span(float(attempt.deferred_for_ms or 0))}"
     return AttemptRow(
-        number=attempt["attempt"],
-        generation=attempt["generation"],
-        at=attempt["at"],
-        after=f"+{span(max(between(received_at, read_instant(attempt['at'])), 0.0))}",
-        state=_OUTCOMES.get(attempt["outcome_class"], State(str(attempt["outcome_class"]), "wait")),
+        number=attempt.attempt,
+        generation=attempt.generation,
+        at=attempt.at,
+        after=f"+{span(max(between(received_at, read_instant(attempt.at)), 0.0))}",
+        state=_OUTCOMES.get(attempt.outcome_class, State(str(attempt.outcome_class), "wait")),
         is_wait=is_wait,
-        said=visible(said),
+        summary=visible(summary),
         phases=tuple(_phases(attempt, longest)),
-        total="" if attempt["total_ms"] is None else span(float(attempt["total_ms"])),
-        snippet=None if attempt["snippet"] is None else visible(attempt["snippet"]),
-        display_url=attempt["display_url"],
+        total="" if attempt.total_ms is None else span(float(attempt.total_ms)),
+        snippet=None if attempt.snippet is None else visible(attempt.snippet),
+        display_url=attempt.display_url,
     )
 
 
-def _phases(attempt: Json, longest: float) -> Iterator[Phase]:
-    """Its phases side by side, as long as they took beside the longest attempt."""
+def _phases(attempt: AttemptShown, longest: float) -> Iterator[Phase]:
+    """Yield the attempt's phases, scaled to the longest attempt."""
     x = 0.0
     for kind, name, field, height in PHASES:
-        if attempt[field] is None:
+        took = getattr(attempt, field)
+        if took is None:
             continue
-        took = float(attempt[field])
         width = round(STRIP * took / longest, 2) if longest else 0.0
         yield Phase(kind, f"{name} {span(took)}", round(x, 2), width, height)
         x += width
 
 
-def envelope(receipt: Json) -> list[Field]:
-    """What the event carries, and who set it. It is fixed since its commit."""
+def envelope(receipt: ReceiptShown) -> list[Field]:
     return [
-        Field("receipt_id", receipt["receipt_id"], "B1", "assigns it: Relay's own identity of the event"),
-        Field("event_id", receipt["event_id"], "sender", "its own id; made by Relay where it named none"),
-        Field("type", receipt["type"], "sender", "B3 routes on this"),
-        Field("schema", receipt["schema"] or "none", "B1", "checks the payload against it"),
-        Field("tenant", receipt["tenant"], "B1", "from the credential; B3 routes on this"),
-        Field("source", receipt["source"], "B1", "from the credential"),
-        Field("received_at", receipt["received_at"], "B1", "the gateway's clock"),
-        Field("journal_pos", receipt["journal_pos"], "B2", "assigns it at the commit: partition and number"),
-        Field("content_type", receipt["content_type"], "sender", "goes out unchanged"),
-        Field("payload_sha256", receipt["payload_sha256"], "B1", "computes it; receivers can verify"),
-        Field("payload", f"{receipt['payload_bytes']:,} bytes".replace(",", " "), "sender", "opaque to Relay"),
+        Field("receipt_id", receipt.receipt_id, "B1", "Relay's unique id for the event"),
+        Field("event_id", receipt.event_id, "sender", "The sender's id, or one that Relay generated"),
+        Field("type", receipt.type, "sender", "Used for routing"),
+        Field("schema", receipt.schema_ or "none", "B1", "Used to validate the payload"),
+        Field("tenant", receipt.tenant, "B1", "Taken from the credential and used for routing"),
+        Field("source", receipt.source, "B1", "Taken from the credential"),
+        Field("received_at", receipt.received_at, "B1", "Time on the gateway's clock"),
+        Field("journal_pos", receipt.journal_pos, "B2", "Partition and sequence number, assigned at commit"),
+        Field("content_type", receipt.content_type, "sender", "Forwarded unchanged"),
+        Field("payload_sha256", receipt.payload_sha256, "B1", "Lets receivers verify the payload"),
+        Field("payload", f"{receipt.payload_bytes:,} bytes".replace(",", " "), "sender", "Opaque to Relay"),
     ]
 
 
-def durability(receipt: Json) -> str:
-    """Since when the event is safe, as far as that is on record."""
-    at = {entry["what"]: span(entry["at_ms"]) for entry in receipt["timeline"]}
+def durability(receipt: ReceiptShown) -> str:
+    """Describe when the event became durable."""
+    at: dict[str, str] = {entry.what: span(entry.at_ms) for entry in receipt.timeline}
     if "committed" not in at:
-        return "not on record"
+        return "Not recorded."
     if "confirmed" in at:
-        return f"on disk +{at['committed']} after the request; with one copy of the journal its commit is the proof"
+        return f"On disk {at['committed']} after the request. With one journal copy, the commit confirms it."
     return (
-        f"committed +{at['committed']} after the request; confirmed by the quorum before any 202 and before its first"
-        " attempt, at a moment that is written down nowhere"
+        f"Committed {at['committed']} after the request. The quorum confirmed it before the 202 response and "
+        "the first attempt. The time of confirmation is not recorded."
     )

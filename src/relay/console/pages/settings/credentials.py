@@ -1,153 +1,145 @@
-"""Keys and sources: who may send and call.
+"""The pages for API keys and sources.
 
-Owns their pages. What a credential may be is the API's to say. Invariants: a secret is shown in the answer to what made
-it, and on no other page; and nothing is ended before it was said what that ends.
+A secret appears only in the response that created it. Every destructive action asks for confirmation.
 """
 
 from __future__ import annotations
 
-from typing import Any
-from urllib.parse import quote
-
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.calls import ApiRefused, Json
-from relay.console.forms import faults_of
-from relay.console.lists import FROM, Asked
+from relay.console.lists import FROM, Asked, form_errors
 from relay.console.pages.settings.durability import PAGES, PATH
-from relay.console.requests import Form, Visit, visited
+from relay.console.requests import Visit, visited
+from relay.domain import ids
 from relay.domain.auth.credentials import KEY_ACTOR, Proof, Scope
+from relay.services.credentials import keys, sources
+from relay.services.credentials.models import KeyNew, SourceChange, SourceNew
+from relay.services.fields import PageQuery
+from relay.services.parsing import parse_body
+from relay.web.problems import Refused
 
 KEYS, SOURCES = f"{PATH}/keys", f"{PATH}/sources"
 
 PAGE = 50
 
 _SCOPES = (
-    (Scope.INGEST, "send events and acks"),
-    (Scope.READ, "look at everything of the tenant, but the audit"),
-    (Scope.ADMIN, "change everything of the tenant; has the two above in it"),
-    (Scope.OPERATOR, "that in every tenant, and tenants themselves"),
+    (Scope.INGEST, "Send events and acknowledgments"),
+    (Scope.READ, "View everything in the tenant except the audit log"),
+    (Scope.ADMIN, "Change everything in the tenant (includes ingest and read)"),
+    (Scope.OPERATOR, "Administer every tenant, and create and remove tenants"),
 )
 _PROOFS = (
-    (Proof.BEARER, "its secret, sent with each request"),
-    (Proof.HMAC, "a signature over timestamp and body"),
-    (Proof.MTLS, "a client certificate"),
+    (Proof.BEARER, "A secret sent with each request"),
+    (Proof.HMAC, "A signature over the timestamp and body"),
+    (Proof.MTLS, "A client certificate"),
 )
 
 
 async def show_keys(visit: Visit) -> Response:
-    """The keys, and the form for another one."""
     return await _keys(visit)
 
 
-async def _keys(visit: Visit, wrong: dict[str, str] | None = None) -> Response:
-    asked = Asked.read(KEYS, visit.request.query_params, ())
-    answer = await visit.api.get("/v1/keys", {**asked.query, "limit": str(PAGE)})
+async def _keys(visit: Visit, errors: dict[str, str] | None = None) -> Response:
+    listing = Asked.read(KEYS, visit.request.query_params, ())
+    answer = await keys.list_keys(visit.client, listing.params(PageQuery, limit=PAGE))
     own = visit.caller.actor.removeprefix(KEY_ACTOR) if visit.caller.home is None else None
     return visit.page(
         "settings/keys.html",
-        status=422 if wrong else 200,
+        status=422 if errors else 200,
         title="Keys",
         pages=PAGES,
-        keys=answer["data"],
+        keys=answer.data,
         own=own,
-        ways=asked.ways(answer["next_cursor"]),
+        links=listing.links(answer.next_cursor),
         scopes=[each for each in _SCOPES if each[0] is not Scope.OPERATOR or visit.is_operator],
         form=visit.form,
-        wrong=wrong or {},
+        errors=errors or {},
     )
 
 
 async def create_key(visit: Visit) -> Response:
-    """Make a key, and show its secret this once."""
     await visit.take_once()
-    body = _filled(visit.form, "name", "source") | {"scopes": visit.form.many("scopes")}
+    body = visit.form.filled("name", "source") | {"scopes": visit.form.many("scopes")}
     try:
-        made = await visit.api.post("/v1/keys", body)
-    except ApiRefused as refused:
-        return await _keys(visit, faults_of(refused, ("name", "scopes", "source")))
-    return _secret(visit, f"The key {made['name']}", KEYS, made["secret"], ends_anonymity=visit.visitor.is_anonymous)
+        made = await keys.create_key(visit.client, parse_body(KeyNew, body))
+    except Refused as refused:
+        return await _keys(visit, form_errors(refused, ("name", "scopes", "source")))
+    return _secret(visit, f"Key {made.name} created", KEYS, made.secret, ends_anonymity=visit.visitor.is_anonymous)
 
 
 async def revoke_key(visit: Visit) -> Response:
-    """End a key."""
-    await visit.api.delete(f"/v1/keys/{_id(visit)}")
+    await keys.revoke_key(visit.client, visit.path_id(ids.KEY))
     return visit.say(KEYS, "key_revoked")
 
 
 async def show_sources(visit: Visit) -> Response:
-    """The sources, and the form for another one."""
     return await _sources(visit)
 
 
-async def _sources(visit: Visit, wrong: dict[str, str] | None = None, about: str = "") -> Response:
-    """`about` is the source that `wrong` is about; without one it is about the new one."""
-    asked = Asked.read(SOURCES, visit.request.query_params, ())
-    answer = await visit.api.get("/v1/sources", {**asked.query, "limit": str(PAGE)})
+async def _sources(visit: Visit, errors: dict[str, str] | None = None, editing_id: str = "") -> Response:
+    """Render the page. The errors belong to the source `editing_id`, or to the creation form if that is empty."""
+    listing = Asked.read(SOURCES, visit.request.query_params, ())
+    answer = await sources.list_sources(visit.client, listing.params(PageQuery, limit=PAGE))
     return visit.page(
         "settings/sources.html",
-        status=422 if wrong else 200,
+        status=422 if errors else 200,
         title="Sources",
         pages=PAGES,
-        sources=answer["data"],
-        ways=asked.ways(answer["next_cursor"]),
-        proofs=_PROOFS,
+        sources=answer.data,
+        links=listing.links(answer.next_cursor),
+        auth_methods=_PROOFS,
         form=visit.form,
-        wrong=wrong or {},
-        about=about,
+        errors=errors or {},
+        editing_id=editing_id,
     )
 
 
 async def create_source(visit: Visit) -> Response:
-    """Make a source, and show its secret this once, where it has one."""
-    body = _filled(visit.form, "name", "certificate_subject") | {"auth": visit.form.many("auth")}
+    body = visit.form.filled("name", "certificate_subject") | {"auth": visit.form.many("auth")}
     try:
-        made = await visit.api.post("/v1/sources", body)
-    except ApiRefused as refused:
-        return await _sources(visit, faults_of(refused, ("name", "auth", "certificate_subject")))
-    if made["secret"] is None:
+        made = await sources.create_source(visit.client, parse_body(SourceNew, body))
+    except Refused as refused:
+        return await _sources(visit, form_errors(refused, ("name", "auth", "certificate_subject")))
+    if made.secret is None:
         return visit.say(SOURCES, "source_made")
-    return _secret(visit, f"The source {made['name']}", SOURCES, made["secret"])
+    return _secret(visit, f"Source {made.name} created", SOURCES, made.secret)
 
 
 async def change_source(visit: Visit) -> Response:
-    """Change what a source is proved by."""
     auth = visit.form.many("auth")
     subject = visit.form.text("certificate_subject") or None
-    body: dict[str, Any] = {"auth": auth}
+    body: dict[str, object] = {"auth": auth}
     if subject is not None or Proof.MTLS not in auth:
         body["certificate_subject"] = subject
-    source = _id(visit)
+    source_id = visit.path_id(ids.SOURCE)
     try:
-        changed = await visit.api.patch(f"/v1/sources/{source}", body)
-    except ApiRefused as refused:
+        changed = await sources.change_source(visit.client, source_id, parse_body(SourceChange, body))
+    except Refused as refused:
         return await _sources(
-            visit, faults_of(refused, ("auth", "certificate_subject")), visit.request.path_params["id"]
+            visit, form_errors(refused, ("auth", "certificate_subject")), visit.request.path_params["id"]
         )
-    if changed["secret"] is None:
+    if changed.secret is None:
         return visit.say(SOURCES, "source_changed")
-    return _secret(visit, f"The source {changed['name']}", SOURCES, changed["secret"])
+    return _secret(visit, f"Source {changed.name} updated", SOURCES, changed.secret)
 
 
 async def rotate_source(visit: Visit) -> Response:
-    """Give a source a new secret, and show it this once."""
     await visit.take_once()
-    rotated = await visit.api.post(f"/v1/sources/{_id(visit)}/rotate")
-    until = rotated["previous_secret_expires_at"]
-    return _secret(visit, "The source's new secret", SOURCES, rotated["secret"], until=until)
+    rotated = await sources.rotate_source(visit.client, visit.path_id(ids.SOURCE))
+    until = rotated.previous_secret_expires_at
+    return _secret(visit, "Source secret rotated", SOURCES, rotated.secret, until=until)
 
 
 async def remove_source(visit: Visit) -> Response:
-    """End a source, with the keys that prove it."""
-    await visit.api.delete(f"/v1/sources/{_id(visit)}")
+    await sources.remove_source(visit.client, visit.path_id(ids.SOURCE))
     return visit.say(SOURCES, "source_removed")
 
 
 def _secret(
     visit: Visit, what: str, back: str, secret: str, *, until: str | None = None, ends_anonymity: bool = False
 ) -> Response:
-    # whoever made the first key is nobody any more, until he signs in with it
+    # Creating the first key ends anonymous access, so the user is signed out.
     actor = None if ends_anonymity else visit.caller.actor
     return visit.page(
         "settings/secret.html",
@@ -158,15 +150,6 @@ def _secret(
         until=until,
         ends_anonymity=ends_anonymity,
     )
-
-
-def _filled(form: Form, *names: str) -> Json:
-    """The fields that are filled in: an empty one is one that was left out."""
-    return {name: form.text(name) for name in names if form.text(name)}
-
-
-def _id(visit: Visit) -> str:
-    return quote(visit.request.path_params["id"], safe="")
 
 
 routes = [

@@ -1,8 +1,4 @@
-"""The settings' first page: what a 202 stands for, as it is really in force.
-
-Owns that page and the list of its siblings. Invariant: what is shown was asked of the server at that moment, and is not
-what somebody once set.
-"""
+"""The settings page, which shows the durability guarantee as the database server currently reports it."""
 
 from __future__ import annotations
 
@@ -11,8 +7,9 @@ from dataclasses import dataclass
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.calls import Json
 from relay.console.requests import Visit, visited
+from relay.services.readiness import OK
+from relay.services.status import check_readiness
 from relay.store.db.errors import StoreUnavailable
 from relay.store.replication.quorum import Sight
 
@@ -26,20 +23,18 @@ PAGES = (
     (f"{PATH}/tenants", "Tenants"),
     (f"{PATH}/audit", "Audit"),
 )
-"""The pages beneath the settings."""
-
-_OK = "ok"
+"""The settings tabs."""
 
 
 @dataclass(frozen=True, slots=True)
 class Durability:
-    """What a 202 waits for, and what the server that is written to says of itself.
+    """The guarantee behind a 202 response, and the primary's replication status.
 
-    `promise` is the sentence, `shortcoming` why it does not hold, None where it does; `standby_names` is the server's
-    own setting, empty where it waits for nobody.
+    `shortcoming` explains why the guarantee is not met, or is None. `standby_names` is the server's
+    `synchronous_standby_names`.
     """
 
-    promise: str
+    guarantee: str
     shortcoming: str | None
     standby_names: str
     streaming: int
@@ -48,15 +43,14 @@ class Durability:
 
 
 def durability_of(sight: Sight, quorum: int) -> Durability:
-    """What one look at the server says."""
     if quorum == 1:
-        promise = "A 202 waits until the event is on the disk of one machine."
+        guarantee = "Relay returns 202 once the event is on disk on one server."
         shortcoming = None if sight.said.fsync == "on" else "the server runs with fsync off"
     else:
-        promise = f"A 202 waits until the event is on the disks of {quorum} machines."
+        guarantee = f"Relay returns 202 once the event is on disk on {quorum} servers."
         shortcoming = None if sight.proves(quorum) else sight.missing(quorum)
     return Durability(
-        promise=promise,
+        guarantee=guarantee,
         shortcoming=shortcoming,
         standby_names=sight.said.standby_names,
         streaming=sight.streaming,
@@ -66,28 +60,23 @@ def durability_of(sight: Sight, quorum: int) -> Durability:
 
 
 async def show_durability(visit: Visit) -> Response:
-    """The page."""
-    _, health = await visit.api.look("/readyz")
+    health = await check_readiness(visit.deps.services)
     try:
         durability = durability_of(await visit.deps.sight(), visit.deps.quorum)
-        heartbeats = await visit.deps.health.heartbeats()
+        heartbeats = await visit.deps.services.health.heartbeats()
     except StoreUnavailable:
         durability, heartbeats = None, ()
     return visit.page(
         "settings/durability.html",
         title="Settings",
         pages=PAGES,
-        health=_checks(health),
-        confirmed=health["durability"]["confirmed"],
-        of=health["durability"]["of"],
+        health=[(name, result, result == OK) for name, result in health.checks.items()],
+        confirmed=health.durability.confirmed,
+        of=health.durability.of,
         durability=durability,
         heartbeats=heartbeats,
-        made_at=visit.deps.ambient.now().isoformat(),
+        rendered_at=visit.deps.ambient.now().isoformat(),
     )
-
-
-def _checks(health: Json) -> list[tuple[str, str, bool]]:
-    return [(name, said, said == _OK) for name, said in health["checks"].items()]
 
 
 routes = [Route(PATH, visited(show_durability), methods=["GET"])]

@@ -1,24 +1,22 @@
-"""Tenants, for operators: who there is, and whose things are looked at.
+"""The tenants page.
 
-Owns the page and the move of a session into another tenant. Invariants: whoever is no operator sees its own tenant
-alone; and what a session looks at is that session's matter, and no other one's.
+Only operators see other tenants. Switching tenants affects only the current session.
 """
 
 from __future__ import annotations
 
-from urllib.parse import quote
-
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.calls import ApiRefused
-from relay.console.forms import faults_of
-from relay.console.lists import FROM, Asked
+from relay.console.lists import FROM, Asked, form_errors
 from relay.console.pages.settings.durability import PAGES, PATH
 from relay.console.requests import Visit, visited
 from relay.domain.auth.credentials import Scope
-from relay.web.auth.caller import require
-from relay.web.problems import ErrorCode, refuse
+from relay.services.credentials import tenants
+from relay.services.credentials.models import TenantChange, TenantNew
+from relay.services.fields import PageQuery
+from relay.services.parsing import parse_body, parse_tenant_id
+from relay.web.problems import ErrorCode, Refused, refuse
 
 TENANTS = f"{PATH}/tenants"
 
@@ -26,75 +24,68 @@ PAGE = 50
 
 
 async def show_tenants(visit: Visit) -> Response:
-    """The tenants, and the form for another one."""
     return await _tenants(visit)
 
 
-async def _tenants(visit: Visit, wrong: dict[str, str] | None = None) -> Response:
-    asked = Asked.read(TENANTS, visit.request.query_params, ())
-    answer = await visit.api.get("/v1/tenants", {**asked.query, "limit": str(PAGE)})
+async def _tenants(visit: Visit, errors: dict[str, str] | None = None) -> Response:
+    listing = Asked.read(TENANTS, visit.request.query_params, ())
+    answer = await tenants.list_tenants(visit.client, listing.params(PageQuery, limit=PAGE))
     return visit.page(
         "settings/tenants.html",
-        status=422 if wrong else 200,
+        status=422 if errors else 200,
         title="Tenants",
         pages=PAGES,
-        tenants=answer["data"],
-        ways=asked.ways(answer["next_cursor"]),
+        tenants=answer.data,
+        links=listing.links(answer.next_cursor),
         is_operator=visit.is_operator,
         form=visit.form,
-        wrong=wrong or {},
+        errors=errors or {},
     )
 
 
 async def create_tenant(visit: Visit) -> Response:
-    """Make a tenant."""
-    wanted = {name: visit.form.text(name) for name in ("id", "name") if visit.form.text(name)}
     try:
-        await visit.api.post("/v1/tenants", wanted)
-    except ApiRefused as refused:
-        return await _tenants(visit, faults_of(refused, ("id", "name")))
+        await tenants.create_tenant(visit.client, parse_body(TenantNew, visit.form.filled("id", "name")))
+    except Refused as refused:
+        return await _tenants(visit, form_errors(refused, ("id", "name")))
     return visit.say(TENANTS, "tenant_made")
 
 
 async def change_tenant(visit: Visit) -> Response:
-    """Have a tenant's events checked strictly, or not."""
-    await visit.api.patch(f"/v1/tenants/{_id(visit)}", {"strict_schemas": visit.form.text("strict") == "yes"})
+    change = TenantChange(strict_schemas=visit.form.text("strict") == "yes")
+    await tenants.change_tenant(visit.client, parse_tenant_id(visit.request.path_params["id"]), change)
     return visit.say(TENANTS, "tenant_changed")
 
 
 async def remove_tenant(visit: Visit) -> Response:
-    """Remove a tenant that has nothing any more."""
     try:
-        await visit.api.delete(f"/v1/tenants/{_id(visit)}")
-    except ApiRefused as refused:
-        return await _tenants(visit, faults_of(refused, ()))
+        await tenants.remove_tenant(visit.client, parse_tenant_id(visit.request.path_params["id"]))
+    except Refused as refused:
+        return await _tenants(visit, form_errors(refused, ()))
     if visit.request.path_params["id"] == visit.caller.tenant:
-        # a session that looks at what is not there would be none any more
+        # A session becomes invalid if its selected tenant does not exist.
         await visit.deps.sessions.move(visit.visitor.token, None)
     return visit.say(TENANTS, "tenant_removed")
 
 
 async def look_at_tenant(visit: Visit) -> Response:
-    """Have this session look at another tenant, or at its key's own again."""
-    require(visit.caller, Scope.OPERATOR)
+    """Switch the session to another tenant, or back to its key's own."""
     session = await visit.deps.sessions.read(visit.visitor.token)
     if session is None:
-        raise refuse(ErrorCode.CREDENTIAL_MISSING, "without keys there is no session to move: make a key, and sign in")
+        raise refuse(
+            ErrorCode.CREDENTIAL_MISSING, "You must be signed in to switch tenants. Create a key and sign in with it."
+        )
     wanted = visit.form.text("tenant") or None
-    # a session that looks at what is not there would be none any more
-    await visit.deps.prover.prove_again(session.secret_sha256, wanted)
+    # Check that the tenant exists, because the session would otherwise become invalid.
+    await visit.deps.services.prover.prove_again(session.secret_sha256, wanted)
     await visit.deps.sessions.move(visit.visitor.token, wanted)
     return visit.say("/console/", "moved")
 
 
-def _id(visit: Visit) -> str:
-    return quote(visit.request.path_params["id"], safe="")
-
-
 routes = [
     Route(TENANTS, visited(show_tenants, FROM), methods=["GET"]),
-    Route(TENANTS, visited(create_tenant), methods=["POST"]),
-    Route(f"{TENANTS}/look", visited(look_at_tenant), methods=["POST"]),
-    Route(f"{TENANTS}/{{id}}/change", visited(change_tenant), methods=["POST"]),
-    Route(f"{TENANTS}/{{id}}/remove", visited(remove_tenant), methods=["POST"]),
+    Route(TENANTS, visited(create_tenant, form_scope=Scope.OPERATOR), methods=["POST"]),
+    Route(f"{TENANTS}/look", visited(look_at_tenant, form_scope=Scope.OPERATOR), methods=["POST"]),
+    Route(f"{TENANTS}/{{id}}/change", visited(change_tenant, form_scope=Scope.OPERATOR), methods=["POST"]),
+    Route(f"{TENANTS}/{{id}}/remove", visited(remove_tenant, form_scope=Scope.OPERATOR), methods=["POST"]),
 ]

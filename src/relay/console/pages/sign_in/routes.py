@@ -1,7 +1,6 @@
-"""Signing in with an API key, signing out, and an operator's choice of the tenant to look at.
+"""Sign in with an API key, and sign out.
 
-Owns these routes. Invariants: a key is in no url, no cookie and no page; whoever is sent on after signing in is sent to
-a page of the console.
+The key never appears in a URL, cookie or page. Signing in redirects only to console pages.
 """
 
 from __future__ import annotations
@@ -18,6 +17,7 @@ from relay.console.notices import saying
 from relay.console.rendering import render
 from relay.console.requests import SIGN_IN, Visit, frame_of, guarded, read_form, visited
 from relay.console.sessions import drop_cookie, find_visitor, keep_cookie, open_session, require_own_form
+from relay.domain.auth.credentials import Scope
 from relay.web.problems import Refused
 
 HOME = "/console/"
@@ -27,7 +27,7 @@ _PAGE = re.compile(r"/console/[\w./-]*", re.ASCII)
 
 
 def _next(given: str | None) -> str:
-    """Where to go after signing in: a page of ours, whatever the url says."""
+    """Return the URL if it is a console page, or the home page otherwise."""
     try:
         parts = urlsplit(given or "")
     except ValueError:
@@ -35,12 +35,12 @@ def _next(given: str | None) -> str:
     is_ours = bool(given) and not parts.scheme and not parts.netloc and _PAGE.fullmatch(parts.path) is not None
     if not is_ours or ".." in parts.path or parts.path in {SIGN_IN, SIGN_OUT}:
         return HOME
-    # without its fragment, which would take what is said behind it for its own
+    # Drop the fragment, which would swallow the notice parameter that is appended later.
     return urlunsplit(("", "", parts.path, parts.query, ""))
 
 
 async def show_sign_in(request: Request) -> Response:
-    """The form; whoever needs none is sent on."""
+    """Show the form, or redirect if the user is already signed in."""
     deps: ConsoleDeps = request.app.state.deps
     visitor = await find_visitor(deps, request)
     going = _next(request.query_params.get("next"))
@@ -50,7 +50,7 @@ async def show_sign_in(request: Request) -> Response:
 
 
 async def sign_in(request: Request) -> Response:
-    """Take the key, and open a session with a token of its own."""
+    """Verify the key and open a session with a new token."""
     deps: ConsoleDeps = request.app.state.deps
     visitor = await find_visitor(deps, request)
     form = await read_form(request)
@@ -59,8 +59,8 @@ async def sign_in(request: Request) -> Response:
     try:
         opened = await open_session(deps, form.text("key"))
     except Refused as refused:
-        fault = f"{refused.problem.detail}."
-        return _form(request, deps, visitor.form_token, going, status=refused.problem.kind.status, fault=fault)
+        error = refused.problem.detail
+        return _form(request, deps, visitor.form_token, going, status=refused.problem.kind.status, error=error)
     response = RedirectResponse(saying(going, "signed_in"), 303)
     keep_cookie(request, response, opened.token)
     return response
@@ -73,18 +73,18 @@ def _form(
     going: str,
     *,
     status: int = 200,
-    fault: str | None = None,
+    error: str | None = None,
     token: str | None = None,
 ) -> Response:
-    view = {**frame_of(request, deps, None), "title": "Sign in", "csrf": form_token, "next": going, "fault": fault}
-    response = HTMLResponse(render("sign_in.html", view), status)
+    view = {**frame_of(request, deps, None), "title": "Sign in", "csrf": form_token, "next": going, "error": error}
+    response = HTMLResponse(render("sign_in/form.html", view), status)
     if token is not None:
         keep_cookie(request, response, token)
     return response
 
 
 async def sign_out(visit: Visit) -> Response:
-    """End the session, for every browser that has its token."""
+    """End the session on the server, which also invalidates copies of its cookie."""
     await visit.deps.sessions.close(visit.visitor.token)
     response = RedirectResponse(saying(SIGN_IN, "signed_out"), 303)
     drop_cookie(response)
@@ -94,5 +94,5 @@ async def sign_out(visit: Visit) -> Response:
 routes = [
     Route(SIGN_IN, guarded(show_sign_in), methods=["GET"]),
     Route(SIGN_IN, guarded(sign_in), methods=["POST"]),
-    Route(SIGN_OUT, visited(sign_out, in_any_tenant=True), methods=["POST"]),
+    Route(SIGN_OUT, visited(sign_out, form_scope=Scope.READ, in_any_tenant=True), methods=["POST"]),
 ]

@@ -1,7 +1,6 @@
-"""Where a page of the live tail is in the journal, and which rows it has.
+"""Encode a live tail's journal position and visible rows.
 
-Owns how that is written: it is the id of each event of the stream, so a browser brings it along to whichever process it
-connects to again. Pure. Invariant: what is read has no more rows than a page keeps.
+The cursor is the id of each server-sent event, so a browser can resume the stream on any process.
 """
 
 from __future__ import annotations
@@ -13,18 +12,21 @@ from dataclasses import dataclass
 from relay.domain.events.envelope import JournalPosition
 
 ON_PAGE = 200
-"""How many rows a page keeps, the newest: `data-most` of its table."""
+"""The number of rows that a page keeps. It must match the table's `data-max-rows` attribute."""
 
 NO_EVENT = 0
-"""Stands for a row that is no event's, which has its room on the page as well."""
+"""The placeholder for a summary row, which also counts toward the limit."""
 
 _DISTANCE = re.compile("[0-9]{0,18}")
 
 
 @dataclass(frozen=True, slots=True)
 class Bookmark:
-    """`rows` are the journal's numbers, the oldest first. They are written as how far each is behind the place, nothing
-    for `NO_EVENT`: `p07:90.40..1.0` has the rows 50, "and 38 more", 89 and 90."""
+    """A journal position and the sequence numbers of the visible rows, oldest first.
+
+    Each row is encoded as its offset from the position, and `NO_EVENT` as an empty string. `p07:90.40..1.0` has the
+    rows 50, "and 38 more", 89 and 90.
+    """
 
     place: JournalPosition
     rows: tuple[int, ...] = ()
@@ -35,10 +37,10 @@ class Bookmark:
 
     @classmethod
     def parse(cls, text: str) -> Bookmark:
-        """Read one, whose place may be the one before the first position. Raises `ValueError`."""
+        """Parse a cursor, whose position may be 0. Raise `ValueError` if it is invalid."""
         position, *behind = text.split(".")
         if len(behind) > ON_PAGE or not all(map(_DISTANCE.fullmatch, behind)):
-            raise ValueError("not the rows of a page")
+            raise ValueError("invalid list of rows")
         partition, _, number = position.partition(":")
         if number == "0":
             return cls(JournalPosition(JournalPosition.parse(f"{partition}:1").partition, 0))
@@ -46,5 +48,5 @@ class Bookmark:
         return cls(place, tuple(place.number - int(each) if each else NO_EVENT for each in behind))
 
     def moved(self, place: JournalPosition, rows: Iterable[int]) -> Bookmark:
-        """At a later place, with these rows on top."""
+        """Return the cursor at a later position, with `rows` added."""
         return Bookmark(place, (*self.rows, *rows)[-ON_PAGE:])

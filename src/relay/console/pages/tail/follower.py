@@ -1,7 +1,7 @@
-"""The live tail: what one process knows of the end of a tenant's journal, and what it tells to each who watches.
+"""Follow the end of a tenant's journal and send new events to each listener.
 
-Owns the looks and the choice of what is sent. Invariant: a listener is told every event behind its place once, in the
-order of the journal, or how many were left out; the place stands in the stream, so any other process can go on there.
+A listener receives every event after its cursor once, in journal order, or a count of the events that were skipped. The
+cursor is part of the stream, so any process can resume it.
 """
 
 from __future__ import annotations
@@ -14,27 +14,29 @@ from functools import cached_property
 from relay.console.feeds import Event
 from relay.console.pages.tail.cursor import NO_EVENT, ON_PAGE, Bookmark
 from relay.console.pages.tail.rows import Row, row_of
-from relay.console.rendering import render
+from relay.console.rendering import render_macro
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import matching_patterns
 from relay.domain.runtime import Ambient
 from relay.domain.telemetry.maintenance import rest_seconds
 from relay.store.journal.tail import MOST_EVENTS, Arrival, Became, Followed, Tail
 
+_ROWS = "tail/rows.html"
+
 TOLD_AT_ONCE = 50
-"""How many new rows one look sends to one page; the rest is counted."""
+"""Maximum number of new rows that one poll sends to a page. The rest are counted."""
 
 WATCHED_FOR = timedelta(minutes=10)
-"""How long it is asked what becomes of an event that came in."""
+"""How long an event's status is kept up to date after it arrives."""
 
 LONGEST_REST_SECONDS = 10.0
-"""How long nothing is looked at after a look that was dear, at most."""
+"""Maximum pause after an expensive poll."""
 
 
 class Line:
-    """An event on its way to pages. What is made of it is made once, however many watch.
+    """An event in the tail. Its HTML is rendered once and shared by all listeners.
 
-    `read_at` is by the monotonic clock: of two lines of one event, the later is true.
+    `read_at` is a monotonic time. Of two entries for one event, the later is current.
     """
 
     def __init__(self, arrival: Arrival, became: Became, gates: frozenset[str], read_at: float) -> None:
@@ -45,33 +47,31 @@ class Line:
 
     @cached_property
     def row(self) -> Row:
-        """It as a row."""
         return row_of(self.arrival, self.became, self.gates)
 
     @cached_property
     def markup(self) -> str:
-        """Its row."""
-        return render("tail_row.html", {"row": self.row})
+        return render_macro(_ROWS, "event_row", self.row)
 
     @cached_property
     def change(self) -> str:
-        """What became of it, to be put in its place."""
-        return render("tail_became.html", {"row": self.row})
+        """Return the HTML that replaces the row's status."""
+        return render_macro(_ROWS, "event_status", self.row)
 
     def is_watched(self, now: datetime) -> bool:
-        """Whether something may still become of it that is asked for."""
+        """Return whether the event's status still needs to be polled."""
         return self.became.outcome is None and now - self.arrival.received_at < WATCHED_FOR
 
 
 @dataclass(frozen=True, slots=True)
 class Wanted:
-    """Which events a page shows."""
+    """The filter of a tail page."""
 
     type: str | None = None
     consumer: str | None = None
 
     def among(self, found: Followed) -> list[Arrival]:
-        """Those of a look that named the consumer."""
+        """Return the matching events. `found` must have been read with this filter's consumer."""
         return [
             each
             for each in found.arrivals
@@ -81,8 +81,11 @@ class Wanted:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Seen:
-    """A look: the numbers of the wanted events that are kept, the lines of those that a page may have, where it began
-    and ended, how many events it left out, and of which the state changed."""
+    """The result of a poll.
+
+    `numbers` are the retained matching events, and `lines` are the entries that a page may show. The poll covered
+    `since` to `place` and skipped `left_out` events. `changed` are the events whose status changed.
+    """
 
     numbers: tuple[int, ...]
     lines: Mapping[int, Line]
@@ -93,7 +96,7 @@ class Seen:
 
 
 class Following:
-    """One process's look at what a filter leaves of a tenant's journal, again and again."""
+    """Polls a tenant's journal for the events that match a filter."""
 
     def __init__(self, tail: Tail, tenant: str, wanted: Wanted, ambient: Ambient) -> None:
         self._tail = tail
@@ -106,13 +109,13 @@ class Following:
         self._rests_until = ambient.monotonic()
 
     async def look(self) -> Seen | None:
-        """What came in and what changed since the last one; None where nothing did, and while a dear look rests."""
+        """Return the changes since the last poll, or None if there are none or polling is paused."""
         if self._ambient.monotonic() < self._rests_until:
             return None
         found = await self.behind(self._at or 0)
         if found is None:
             return None
-        # to wait for the quorum costs nobody anything, so it earns no rest
+        # Waiting for the quorum uses no resources, so it does not count toward the pause.
         began = self._ambient.monotonic()
         seen = await self._take(found)
         now = self._ambient.monotonic()
@@ -120,7 +123,7 @@ class Following:
         return seen
 
     async def missed(self, bookmark: Bookmark) -> Seen:
-        """A look for one page alone: what came in behind its place, and how the rows that it has stand by now."""
+        """Return the events after one page's cursor, and the current status of that page's rows."""
         since = bookmark.place.number
         found = await self.behind(since) or Followed(bookmark.place, 0, ())
         new = self._wanted.among(found)
@@ -130,14 +133,14 @@ class Following:
         return Seen(numbers, lines, since, found.place, found.came - len(found.arrivals), frozenset(bookmark.rows))
 
     async def behind(self, number: int, most: int = MOST_EVENTS) -> Followed | None:
-        """What came in behind a number, see `Tail.follow`."""
+        """Read the events after a sequence number. See `Tail.follow`."""
         from_day = first_day(self._ambient.now())
         return await self._tail.follow(
             self._tenant, number, from_day=from_day, most=most, consumer=self._wanted.consumer
         )
 
     async def lines(self, arrivals: Collection[Arrival]) -> dict[int, Line]:
-        """These events as they stand now, in their order and by their numbers."""
+        """Return the events' current entries by sequence number, in order."""
         at = self._ambient.monotonic()
         became = await self._tail.became(self._tenant, [each.receipt_id for each in arrivals])
         gates = await self._tail.gates(self._tenant, [key for key, each in became.items() if each.outcome is None])
@@ -161,10 +164,7 @@ class Following:
 
 
 class Listener:
-    """Somebody who watches: what was told so far, and what is to be told of a look.
-
-    `missed` is what happened between the bookmark that a browser had and the beginning of this stream.
-    """
+    """One client's position in the tail. `missed` covers the gap between its cursor and the start of this stream."""
 
     def __init__(self, wanted: Wanted, at: Bookmark | None = None, missed: Seen | None = None) -> None:
         self._wanted = wanted
@@ -172,7 +172,7 @@ class Listener:
         self._missed = missed
 
     def write(self, seen: Seen) -> Iterator[Event]:
-        """What is sent of a look. What became of an event is told only to a page that has its row."""
+        """Yield the events for a snapshot. Status changes are sent only for rows that the page has."""
         at, looks = self._at or Bookmark(seen.place), [seen]
         lines, changed = seen.lines, seen.changed
         if self._missed is not None:
@@ -188,16 +188,16 @@ class Listener:
         yield from _changes(lines[number] for number in at.rows if number in changed and number in lines)
 
     def _rows(self, seen: Seen, lines: Mapping[int, Line], after: int) -> dict[int, str]:
-        """The new rows by their numbers, the oldest first; what was left out is older than all that is told."""
+        """Render the new rows by sequence number, oldest first. The summary of skipped events precedes them."""
         fresh = [number for number in seen.numbers if number > after]
         told = {number: lines[number].markup for number in fresh[-TOLD_AT_ONCE:] if number in lines}
-        # what was left out before this listener's place is not missing to it
+        # Events skipped before this listener's cursor do not count.
         more, left_out = len(fresh) - len(told), seen.left_out if after <= seen.since else 0
         if self._wanted == Wanted():
             more, left_out = more + left_out, 0
         if not (more or left_out):
             return told
-        return {NO_EVENT: render("tail_more.html", {"more": more, "left_out": left_out, "place": seen.place}), **told}
+        return {NO_EVENT: render_macro(_ROWS, "summary_row", more, left_out, seen.place), **told}
 
 
 def _latest(looks: Iterable[Seen]) -> dict[int, Line]:
@@ -212,5 +212,5 @@ def _changes(lines: Iterator[Line]) -> Iterator[Event]:
 
 
 def first_day(now: datetime) -> date:
-    """The oldest day of the journal that a tail looks at: what came in around midnight may be yesterday's."""
+    """Return the oldest journal day to read. Events from around midnight may belong to yesterday."""
     return now.date() - timedelta(days=1)

@@ -1,8 +1,4 @@
-"""The live tail: events as they are accepted.
-
-Owns the page and its stream. Invariant: the page and the stream that it opens meet at one position of the journal, so
-no event falls between them.
-"""
+"""The live tail page and its stream. The stream starts at the page's journal position, so no event is missed."""
 
 from __future__ import annotations
 
@@ -12,55 +8,53 @@ from urllib.parse import urlencode
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.calls import ApiRefused
 from relay.console.lists import Asked, wrong_fields
 from relay.console.pages.tail.cursor import Bookmark
 from relay.console.pages.tail.follower import Following, Listener, Wanted
 from relay.console.pages.tail.rows import Row, arrival_of
 from relay.console.requests import Visit, visited
-from relay.web.problems import ErrorCode, refuse
+from relay.services.receipts.service import ReceiptQuery, list_receipts
+from relay.web.problems import ErrorCode, Refused, refuse
 
 PATH = "/console/tail"
 LIVE = f"{PATH}/live"
 FIELDS = ("type", "consumer")
 
 SHOWN = 50
-"""How many events the page begins with."""
 
 EVERY_SECONDS = 1.0
 
 
 async def show_tail(visit: Visit) -> Response:
-    """The page: the last events, and what it takes to go on from there."""
-    asked = Asked.read(PATH, visit.request.query_params, FIELDS)
-    wrong: dict[str, str] = {}
+    listing = Asked.read(PATH, visit.request.query_params, FIELDS)
+    errors: dict[str, str] = {}
     try:
-        rows, at = await _rows(visit, asked)
-    except ApiRefused as refused:
-        rows, at, wrong = [], None, wrong_fields(refused, FIELDS)
-    live = None if at is None else f"{LIVE}?{urlencode({**asked.given, 'after': str(at)})}"
+        rows, at = await _rows(visit, listing)
+    except Refused as refused:
+        rows, at, errors = [], None, wrong_fields(refused, FIELDS)
+    live = None if at is None else f"{LIVE}?{urlencode({**listing.given, 'after': str(at)})}"
     return visit.page(
-        "tail.html",
-        status=400 if wrong else 200,
+        "tail/page.html",
+        status=400 if errors else 200,
         title="Live tail",
-        asked=asked,
-        wrong=wrong,
+        listing=listing,
+        errors=errors,
         rows=rows,
         live_url=live,
-        made_at=visit.deps.ambient.now().isoformat(),
+        rendered_at=visit.deps.ambient.now().isoformat(),
     )
 
 
-async def _rows(visit: Visit, asked: Asked) -> tuple[list[Row], Bookmark | None]:
-    """The last events of the journal, and older ones of the API's list, which says as well what is wrong with a filter.
+async def _rows(visit: Visit, listing: Asked) -> tuple[list[Row], Bookmark | None]:
+    """Return the latest events and the cursor for the stream. Without a quorum there is no cursor.
 
-    What came in after the look at the journal is the stream's to tell. Without a quorum there is no bookmark.
+    The receipt list supplies older events and validates the filter. Events after the cursor are left to the stream.
     """
-    wanted = wanted_of(asked.fields)
+    wanted = wanted_of(listing.fields)
     following = Following(visit.deps.tail, visit.caller.tenant, wanted, visit.deps.ambient)
     now = await following.behind(0, SHOWN)
-    answer = await visit.api.get("/v1/receipts", {**asked.filter, "limit": str(SHOWN), "deliveries": "0"})
-    found = {each.number: each for each in map(arrival_of, answer["data"])}
+    answer = await list_receipts(visit.client, listing.params(ReceiptQuery, limit=SHOWN, deliveries=0))
+    found = {each.number: each for each in map(arrival_of, answer.data)}
     if now is not None:
         found = {number: each for number, each in found.items() if number <= now.place.number}
         found |= {each.number: each for each in wanted.among(now)}
@@ -69,7 +63,7 @@ async def _rows(visit: Visit, asked: Asked) -> tuple[list[Row], Bookmark | None]
 
 
 async def stream_tail(visit: Visit) -> Response:
-    """What happens behind the bookmark that the browser has, which is the page's or the last one it was told."""
+    """Stream the changes after the browser's cursor."""
     wanted = wanted_of(Asked.read(LIVE, visit.request.query_params, FIELDS).fields)
     following = Following(visit.deps.tail, visit.caller.tenant, wanted, visit.deps.ambient)
     listener = Listener(wanted)
@@ -82,8 +76,7 @@ async def stream_tail(visit: Visit) -> Response:
 
 
 def wanted_of(fields: Mapping[str, str]) -> Wanted:
-    """What a filter's fields, as they were typed, leave."""
-    # PostgreSQL takes no text with a NUL, and no endpoint has either in its name
+    # PostgreSQL rejects NUL in text. No endpoint name contains NUL or the replacement character.
     return Wanted(fields["type"] or None, fields["consumer"].replace("\0", "\N{REPLACEMENT CHARACTER}") or None)
 
 
@@ -91,7 +84,7 @@ def _bookmark(text: str | None) -> Bookmark | None:
     try:
         return None if text is None else Bookmark.parse(text)
     except ValueError:
-        raise refuse(ErrorCode.BAD_FILTER, "a place in the journal looks like p07:18442913") from None
+        raise refuse(ErrorCode.BAD_FILTER, "Invalid journal position. Use the form p07:18442913.") from None
 
 
 routes = [
