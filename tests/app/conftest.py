@@ -1,4 +1,4 @@
-"""An installation of one test, ended in any case, for claims about the processes themselves."""
+"""Fixtures for tests that run real Relay processes. Each installation is closed after its test."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def _load_one_certificate_authority(small_bundle, monkeypatch):
 
 @pytest.fixture
 def alone(tmp_path: Path) -> Iterator[Installation]:
-    """An installation with a database of its own."""
+    """Provide an installation with its own embedded database."""
     installation = Installation(tmp_path, None)
     try:
         yield installation
@@ -34,7 +34,7 @@ def alone(tmp_path: Path) -> Iterator[Installation]:
 
 @pytest.fixture
 def testkit(alone: Installation) -> Service:
-    """The smallest service: a parent and the receiver as its one worker. It needs no database."""
+    """Start the smallest service, a parent with one receiver worker. It needs no database."""
     environment = alone.environment | {"RELAY_TESTKIT_BIND": f"{LOOPBACK}:{free_port()}"}
     service = Service("testkit", ("testkit",), environment, alone.folder / "testkit.log")
     alone.services.append(service)

@@ -1,4 +1,4 @@
-"""Claims about sharing a listening socket among workers."""
+"""Tests for sharing a listening socket among workers."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ PATIENCE_SECONDS = 20.0
 
 
 class Counted(asyncio.Protocol):
-    """A connection that says whose it is."""
+    """A protocol that sends its worker's name and closes the connection."""
 
     def __init__(self, name: str) -> None:
         self._name = name
@@ -65,7 +65,7 @@ async def test_a_socket_that_another_worker_emptied_is_no_trouble(listener: sock
 
 
 class Exhausted:
-    """A listening socket of a system that has no descriptor left, the first time."""
+    """A listening socket whose first `accept` fails with EMFILE."""
 
     def __init__(self, listener: socket.socket) -> None:
         self._listener = listener

@@ -1,7 +1,7 @@
-"""Claims about client certificates, over real sockets, handshakes and a real database.
+"""Tests for client certificates, using real sockets, TLS handshakes and a database.
 
-What a handshake does not refuse, each request is judged by: by the names of the connection's certificate, and by the
-credentials that are in force when it comes.
+After the handshake, each request is authenticated by matching the certificate's names against the credentials that are
+active when the request arrives.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ Headers = Sequence[tuple[str, str]]
 
 @dataclass(frozen=True, slots=True)
 class Site:
-    """A gateway that speaks TLS and asks for certificates of `clients`, with an ingest key already made."""
+    """A TLS gateway that requests certificates issued by `clients` and already has a key."""
 
     world: World
     url: str
@@ -67,22 +67,22 @@ class Site:
     admin: Made
 
     def context(self, client: ClientCertificate | None) -> ssl.SSLContext:
-        """What a client connects with."""
+        """Return the client's TLS context."""
         if client is not None:
             return client.context(self.server.authority)
         return ssl.create_default_context(cafile=str(self.server.authority))
 
     async def connect(self, client: ClientCertificate | None) -> Wire:
-        """A connection that shows this certificate."""
+        """Open a connection that presents this certificate."""
         return await Wire.connect(self.url, self.context(client))
 
     async def post(self, client: ClientCertificate | None, *headers: tuple[str, str]) -> Reply:
-        """One event on a connection of its own."""
+        """Post one event on a new connection."""
         async with await self.connect(client) as wire:
             return await wire.ask(posting(*headers))
 
     async def is_refused_in_the_handshake(self, client: ClientCertificate) -> bool:
-        """Whether no request of that client is answered, and the connection ended."""
+        """Return whether the connection is closed without a response or a stored event."""
         try:
             async with await self.connect(client) as wire:
                 await wire.ask(posting(bearer(self.admin.secret)))
@@ -92,7 +92,7 @@ class Site:
 
 
 def posting(*headers: tuple[str, str], path: str = EVENTS, body: bytes = BODY) -> bytes:
-    """A request with one event."""
+    """Build a request that posts one event."""
     lines = [("content-type", "application/json"), ("content-length", str(len(body))), *headers]
     head = "".join(f"{name}: {value}\r\n" for name, value in lines)
     return f"POST {path} HTTP/1.1\r\nhost: relay.test\r\n{head}\r\n".encode("latin-1") + body
@@ -132,7 +132,7 @@ async def site(database_dsn: str, tmp_path: Path) -> AsyncIterator[Site]:
 
 
 def verdict(reply: Reply) -> tuple[int, str | None]:
-    """The status, and the code of a refusal."""
+    """Return the status and the error code, if any."""
     return reply.status, reply.json().get("code")
 
 
@@ -147,7 +147,7 @@ async def source_of_last_event(site: Site) -> str:
     return source
 
 
-# -- what a handshake refuses -----------------------------------------------------------------------------------------
+# Handshake failures.
 
 
 each_that_is_none_for_a_client_now = pytest.mark.parametrize(
@@ -177,7 +177,7 @@ async def test_a_certificate_of_another_authority_gets_no_connection(site: Site,
 async def test_each_certificate_of_the_file_is_an_authority_as_it_stands_there(
     database_dsn: str, tmp_path: Path
 ) -> None:
-    """Several, one of them in between: its root is nobody that senders are believed for."""
+    """An intermediate CA is trusted even though its root is not in the bundle."""
     server = issue(tmp_path, "localhost", "127.0.0.1")
     authorities = [ClientAuthority(tmp_path, "one"), ClientAuthority(tmp_path, "two", is_root=False)]
     file = tmp_path / "all.pem"
@@ -204,7 +204,7 @@ async def test_who_has_no_certificate_is_served_as_ever(site: Site) -> None:
         assert verdict(sealed_elsewhere) == (401, "signature_invalid")
 
 
-# -- whose a certificate is -------------------------------------------------------------------------------------------
+# Matching certificates to sources.
 
 
 async def test_a_certificate_sends_as_the_source_of_its_name_and_in_its_tenant(site: Site) -> None:
@@ -222,7 +222,7 @@ async def test_a_certificate_of_a_trusted_authority_that_names_no_source_is_nobo
 
 
 NEAR_MISSES = [
-    (["mine.example.com"], [NAME]),  # the common name of another tenant, beside a name of its own
+    (["mine.example.com"], [NAME]),  # Another tenant's common name alongside the client's own name.
     ([x509.IPAddress(ip_address("127.0.0.1"))], [NAME]),
     ([NAME + "\0.evil.example"], []),
     ([NAME + "\0"], []),
@@ -266,7 +266,7 @@ async def test_any_name_of_a_certificate_may_be_the_sources(
 
 
 async def test_a_fingerprint_lets_one_certificate_in_and_no_other_of_the_same_names(site: Site) -> None:
-    """A certificate that leaked is replaced although its names stay."""
+    """This lets you replace a leaked certificate without changing its names."""
     first, second = site.clients.issue(NAME), site.clients.issue(NAME)
     subject = fingerprint_of(sha256(first.der).digest())
     await site.world.credentials.source("mtls", name="billing", subject=subject)
@@ -280,7 +280,7 @@ async def test_a_certificate_that_names_sources_of_two_tenants_is_neithers(site:
     assert verdict(await site.post(site.clients.issue(NAME, "theirs.example.com"))) == INVALID
 
 
-# -- several proofs at once -------------------------------------------------------------------------------------------
+# Multiple credentials in one request.
 
 
 async def test_a_source_that_asks_for_a_bearer_and_a_certificate_is_proved_by_both(site: Site) -> None:
@@ -288,7 +288,7 @@ async def test_a_source_that_asks_for_a_bearer_and_a_certificate_is_proved_by_bo
     key = await site.world.credentials.key("ingest", source="billing")
     right, wrong = site.clients.issue(NAME), site.clients.issue("stranger.example.com")
     for secret in (made.secret, key.secret):
-        for _ in range(2):  # the second time the key is known
+        for _ in range(2):  # The second round uses the cached key.
             assert verdict(await site.post(right, bearer(secret))) == TAKEN
             assert verdict(await site.post(None, bearer(secret))) == MISSING
             assert verdict(await site.post(wrong, bearer(secret))) == INVALID
@@ -296,23 +296,23 @@ async def test_a_source_that_asks_for_a_bearer_and_a_certificate_is_proved_by_bo
 
 
 async def test_a_certificate_that_its_sender_need_not_show_changes_nothing(site: Site) -> None:
-    """A machine shows its certificate to everybody; whoever is proved by a bearer alone is not asked whose it is."""
+    """A machine may present its certificate to every server, so bearer authentication must ignore it."""
     await site.world.credentials.source("mtls", name="theirs", subject=NAME, tenant=OTHER)
     for client in (site.clients.issue(NAME), site.clients.issue("stranger.example.com")):
         assert verdict(await site.post(client, bearer(site.admin.secret))) == TAKEN
     assert {each["tenant"] for each in await site.world.sql("select tenant from journal")} == {"acct_default"}
 
 
-# -- a connection that stays open -------------------------------------------------------------------------------------
+# Long-lived connections.
 
 
 Ending = Callable[[World, Made], Awaitable[object]]
 
 ENDINGS: dict[str, Ending] = {
-    "the source is removed": lambda world, made: world.credentials.remove(made),
-    "its certificate is taken off it": lambda world, made: world.credentials.change(made, "bearer"),
-    "it has another certificate": lambda world, made: world.credentials.change(made, "mtls", subject="new.example.com"),
-    "it needs a signature, too": lambda world, made: world.credentials.change(made, "mtls", "hmac", subject=NAME),
+    "source removed": lambda world, made: world.credentials.remove(made),
+    "mtls removed": lambda world, made: world.credentials.change(made, "bearer"),
+    "subject changed": lambda world, made: world.credentials.change(made, "mtls", subject="new.example.com"),
+    "signature also required": lambda world, made: world.credentials.change(made, "mtls", "hmac", subject=NAME),
 }
 
 
@@ -320,7 +320,6 @@ ENDINGS: dict[str, Ending] = {
 async def test_a_certificate_that_is_ended_is_refused_on_the_next_request_of_its_open_connections_at_every_gateway(
     database_dsn: str, tmp_path: Path, end: Ending
 ) -> None:
-    """The certificate was removed while the connection stays open."""
     async with (
         World.over(database_dsn) as one,
         World.over(database_dsn) as two,
@@ -369,21 +368,21 @@ async def test_who_names_the_source_of_a_certificate_is_told_that_it_need_not_be
 
 
 async def test_requests_that_come_together_are_each_judged(site: Site) -> None:
-    """HTTP pipelining: each request of a connection has the connection's certificate, and its own headers."""
+    """Pipelined requests share the connection's certificate but have their own headers."""
     await site.world.credentials.source("mtls", name="billing", subject=NAME)
     async with await site.connect(site.clients.issue(NAME)) as wire:
         listing, wrong = request("GET", "/v1/endpoints"), request("GET", "/v1/keys", headers=dict([bearer("rlk_no")]))
         await wire.write(posting() + posting(bearer(site.admin.secret)) + listing + wrong + posting())
         await wire.write(request("GET", "/healthz") + posting(bearer("rlk_no")) + posting())
         received = await several(wire, 7)
-        await wire.closed()  # behind a refused body nothing more is read
+        await wire.closed()  # The server stops reading after it rejects a request with a body.
     assert received == [202, 202, 403, 401, 202, 200, 401]
     sources = [each["source"] for each in await site.world.sql("select source from journal order by receipt_id")]
     assert sorted(sources) == sorted(["billing", f"key:{site.admin.name}", "billing"])
 
 
 async def several(wire: Wire, count: int) -> list[int]:
-    """The statuses of answers that may come in one piece."""
+    """Read the statuses of `count` responses, which may arrive in one chunk."""
     data, found = bytearray(), list[int]()
     async with asyncio.timeout(PATIENCE_SECONDS):
         while len(found) < count:
@@ -407,7 +406,7 @@ async def several(wire: Wire, count: int) -> list[int]:
 async def test_a_resumed_session_has_its_certificate_and_no_right_that_was_taken(
     site: Site, version: ssl.TLSVersion
 ) -> None:
-    """The handshake is cut short, the judgement is not."""
+    """Resumption shortens the handshake but does not skip authentication."""
     made = await site.world.credentials.source("mtls", name="billing", subject=NAME)
     context = site.context(site.clients.issue(NAME))
     context.maximum_version = version
@@ -460,24 +459,24 @@ async def test_a_certificate_that_only_the_handshake_can_read_names_nobody(
         assert verdict(await site.post(site.clients.issue(NAME))) == INVALID
 
 
-# -- the header of a proxy --------------------------------------------------------------------------------------------
+# Certificates forwarded by a proxy.
 
 
 @asynccontextmanager
 async def behind(world: World, folder: Path, *proxies: str) -> AsyncIterator[Site]:
-    """A site that trusts these proxies."""
+    """Run a gateway that trusts these proxies."""
     networks = read({"RELAY_TRUSTED_PROXIES": ",".join(proxies)}).trusted_proxies
     async with site_of(world, folder, peers=Peers(networks)) as site:
         yield site
 
 
 def in_bytes(der: bytes) -> tuple[str, str]:
-    """The header of RFC 9440."""
+    """Encode a certificate as an RFC 9440 header."""
     return "Client-Cert", f":{b64encode(der).decode()}:"
 
 
 def in_pem(der: bytes) -> tuple[str, str]:
-    """The header as nginx and Envoy write it."""
+    """Encode a certificate as nginx and Envoy do."""
     return "Client-Cert", quote(ssl.DER_cert_to_PEM_cert(der), safe="")
 
 
@@ -504,7 +503,7 @@ async def test_a_trusted_proxy_says_whose_certificate_its_client_showed(
 
 @pytest.mark.parametrize("proxy", ["10.0.0.0/8", "127.0.0.2/32", "::1/128"])
 async def test_from_anybody_else_the_header_is_nothing(database_dsn: str, tmp_path: Path, proxy: str) -> None:
-    """Neither an identity nor a fault, whatever is in it."""
+    """The header neither authenticates the request nor causes an error."""
     async with World.over(database_dsn) as world, behind(world, tmp_path, proxy) as site:
         await world.credentials.source("mtls", name="billing", subject=NAME)
         mine = site.clients.issue("mine.example.com")
@@ -527,13 +526,13 @@ async def test_the_certificate_of_a_proxy_is_not_that_of_its_client(database_dsn
 
 
 BROKEN: dict[str, Callable[[bytes], Headers]] = {
-    "no byte sequence": lambda der: [("Client-Cert", b64encode(der).decode())],
-    "half of one": lambda der: [("Client-Cert", f":{b64encode(der).decode()}")],
-    "no base64": lambda _: [("Client-Cert", ":=A=:")],
-    "no certificate": lambda _: [("Client-Cert", ":AAAA:")],
-    "cut off": lambda der: [in_bytes(der[:-1])],
-    "one byte more": lambda der: [in_bytes(der + b"\0")],
-    "two in one": lambda der: [in_bytes(der + der)],
+    "no colons": lambda der: [("Client-Cert", b64encode(der).decode())],
+    "no closing colon": lambda der: [("Client-Cert", f":{b64encode(der).decode()}")],
+    "invalid base64": lambda _: [("Client-Cert", ":=A=:")],
+    "not a certificate": lambda _: [("Client-Cert", ":AAAA:")],
+    "truncated": lambda der: [in_bytes(der[:-1])],
+    "trailing byte": lambda der: [in_bytes(der + b"\0")],
+    "two concatenated": lambda der: [in_bytes(der + der)],
     "two in a list": lambda der: [("Client-Cert", f"{in_bytes(der)[1]}, {in_bytes(der)[1]}")],
     "two headers": lambda der: [in_bytes(der), in_bytes(der)],
     "with a parameter": lambda der: [("Client-Cert", in_bytes(der)[1] + ";a=1")],
@@ -545,7 +544,7 @@ BROKEN: dict[str, Callable[[bytes], Headers]] = {
 
 
 async def test_a_broken_header_of_a_proxy_is_refused(database_dsn: str, tmp_path: Path) -> None:
-    """Also with a bearer beside it: what a proxy cannot say right may not be what it means."""
+    """A valid bearer token does not help, because the proxy's intent is unknown."""
     async with World.over(database_dsn) as world, behind(world, tmp_path, HERE) as site:
         await world.credentials.source("mtls", name="billing", subject=NAME)
         der = site.clients.issue(NAME).der
@@ -559,7 +558,7 @@ async def test_a_header_of_a_hundred_kilobytes_is_refused(database_dsn: str, tmp
     async with World.over(database_dsn) as world, behind(world, tmp_path, HERE) as site:
         try:
             reply = await site.post(None, ("Client-Cert", ":" + "A" * 100_000 + ":"), bearer(site.admin.secret))
-        except Cut:  # the close overtook the answer, since there was more to read
+        except Cut:  # Closing with unread data can reset the connection before the response arrives.
             return
         assert verdict(reply) == (400, "malformed")
 
@@ -606,7 +605,7 @@ def test_a_proxy_is_known_by_its_address_in_either_family(proxies: str, address:
     assert (found is not None and found.is_proxy) == is_proxy
 
 
-# -- the files --------------------------------------------------------------------------------------------------------
+# The client CA file.
 
 
 @pytest.mark.parametrize("text", [None, "", "no certificate\n", "-----BEGIN CERTIFICATE-----\nAAAA\n"])

@@ -1,4 +1,4 @@
-"""Claims about the comparison of a gateway's clock with its database's."""
+"""Tests for comparing the gateway's clock with the database's."""
 
 from __future__ import annotations
 
@@ -20,12 +20,11 @@ SLACK_SECONDS = DEADLINE
 
 
 class Away(Health):
-    """A database that is away when it is asked first."""
+    """A health store whose first query fails."""
 
     asked = 0
 
     async def instant(self) -> datetime:
-        """The same, but for the first time."""
         self.asked += 1
         if self.asked == 1:
             raise StoreUnavailable("away")
@@ -33,7 +32,7 @@ class Away(Health):
 
 
 async def told(health: Health, minutes: int) -> float:
-    """What a gateway tells first whose clock is so far ahead."""
+    """Return the first skew reported by a gateway whose clock is `minutes` ahead."""
     heard: asyncio.Queue[Happening] = asyncio.Queue()
     ambient = replace(real_ambient(), now=lambda: datetime.now(UTC) + timedelta(minutes=minutes))
     async with asyncio.timeout(DEADLINE), comparing(health, ambient, every_seconds=0.01, emit=heard.put_nowait):

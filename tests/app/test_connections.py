@@ -1,4 +1,4 @@
-"""Claims about the database connections that all processes together may open."""
+"""Tests for the database connection budget across all processes."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.support.installation import START_SECONDS, Installation, Service, add
 from tests.support.messages import numbers
 
 RESERVED = 3
-"""What PostgreSQL keeps for superusers."""
+"""Connections that PostgreSQL reserves for superusers."""
 
 
 def settings(workers: int, pool: int) -> Settings:
@@ -54,7 +54,7 @@ async def test_as_many_as_the_server_allows_are_allowed_and_not_one_more(databas
 
 @pytest.fixture
 def outside(tmp_path: Path, database_dsn: str) -> Iterator[Installation]:
-    """An installation whose database is not its own."""
+    """Provide an installation that uses an external database."""
     installation = Installation(tmp_path, database_dsn)
     try:
         yield installation
@@ -63,7 +63,7 @@ def outside(tmp_path: Path, database_dsn: str) -> Iterator[Installation]:
 
 
 def refused(service: Service) -> str:
-    """The one line that a service leaves that does not start."""
+    """Return the single line logged by a service that fails to start."""
     assert service.wait(START_SECONDS) == 1
     (line,) = service.log.read_text().splitlines()
     return line
@@ -108,7 +108,7 @@ async def test_eight_workers_of_each_kind_have_their_connections_and_deliver(alo
 
 
 async def fill(connection: asyncpg.Connection, dsn: str, number: int) -> None:
-    """Open connections until there are as many as all pools may have."""
+    """Open connections until the total equals the combined size of all pools."""
     there = int(await connection.fetchval("select count(*) from pg_stat_activity where usename = session_user"))
     async with contextlib.AsyncExitStack() as stack:
         for _ in range(number - there):

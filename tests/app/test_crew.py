@@ -1,4 +1,4 @@
-"""Claims about a parent and its workers, with real processes."""
+"""Tests for the worker pool, using real processes."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ async def test_a_killed_worker_is_replaced_and_its_port_never_refuses(testkit: S
 
     kill(pid, signal.SIGKILL)
     async with httpx.AsyncClient(trust_env=False, timeout=START_SECONDS) as client:
-        # nobody listens at this moment, but the socket is the parent's: the connection waits for the successor
+        # The parent owns the socket, so the connection waits in the backlog for the replacement worker.
         assert (await client.get(f"{testkit.url}/received")).is_success
 
     assert await successor_of(testkit, pid)()
@@ -51,7 +51,7 @@ async def test_a_killed_worker_is_replaced_and_its_port_never_refuses(testkit: S
 async def test_a_worker_that_somebody_stops_is_replaced_too(testkit: Service) -> None:
     pid = testkit.worker()
     kill(pid, signal.SIGTERM)
-    assert await eventually(successor_of(testkit, pid), START_SECONDS, "a successor")
+    assert await eventually(successor_of(testkit, pid), START_SECONDS, "a replacement worker")
 
 
 async def test_workers_do_not_outlive_a_killed_parent(alone: Installation, testkit: Service) -> None:
@@ -77,13 +77,13 @@ async def test_a_worker_that_cannot_stop_is_killed_by_a_second_signal(alone: Ins
     kill(testkit.worker(), signal.SIGSTOP)
     testkit.signal(signal.SIGINT)
 
-    # a signal that comes at once is taken for the first one; so this one is sent until it is heeded
+    # A signal that closely follows the first counts as a duplicate, so repeat it until it takes effect.
     async def ended() -> bool:
         if testkit.is_running():
             testkit.signal(signal.SIGINT)
         return not testkit.is_running()
 
-    await eventually(ended, GONE_SECONDS, "the service has ended")
+    await eventually(ended, GONE_SECONDS, "the service exits")
     assert testkit.wait() == 0
     assert alone.processes() == []
     assert ["receiver" in notice for notice in notices(testkit)] == [True]

@@ -1,4 +1,4 @@
-"""Claims about what `relay doctor` finds, each fault made for real where that can be done, and what it leaves alone."""
+"""Tests for `relay doctor`. Where possible, each test causes the real failure that it checks for."""
 
 from __future__ import annotations
 
@@ -32,7 +32,6 @@ from relay.admin.doctor.receivers import examine_receivers
 from relay.admin.reencryption import reencrypt
 from relay.app.dispatcher import send_limits_of
 from relay.domain.auth.secret import Secret
-from relay.domain.endpoints.chat import transport_of
 from relay.domain.endpoints.config import EndpointConfig
 from relay.net import NoAuthorities
 from relay.settings import Bind, Settings, read
@@ -42,6 +41,7 @@ from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import Endpoints
 from relay.store.maintenance.health import DISPATCHER, Health
 from relay.store.maintenance.retention import DEFAULT_WINDOWS, Retention
+from relay.transports.registry import transport_of
 from tests.cli.scripted_api import scripted
 from tests.store.test_faults import as_a_guest
 from tests.store.world import World
@@ -85,7 +85,7 @@ def own_ports() -> dict[str, str]:
 
 
 async def examined(dsn: str, **settings: str) -> dict[str, Finding]:
-    """What is found of an installation with that database, the last finding of each check."""
+    """Run the doctor against this database and return the last finding of each check."""
     environment = {
         "DATABASE_URL": dsn,
         "RELAY_SECRET_KEYS": new_key().expose(),
@@ -167,7 +167,7 @@ async def test_a_wrong_password_is_told_as_that(database_dsn: str, database_serv
     found = await examined(await as_a_guest(database_dsn, database_server, "not this"))
     assert found["database"].level is Level.FAULT
     assert found["database"].text != (await examined(f"postgresql://relay@{LOOPBACK}:1/relay"))["database"].text
-    assert "password" in found["database"].text  # PostgreSQL's own word for the cause
+    assert "password" in found["database"].text  # This word comes from PostgreSQL's error.
 
 
 async def test_a_database_that_is_not_migrated_is_told_with_the_command(
@@ -272,7 +272,7 @@ async def test_no_database_here_is_a_fault_unless_relay_runs_elsewhere(tmp_path:
 
 @contextmanager
 def speaking(document: Any, status: int = 200, date: datetime | None = None) -> Iterator[str]:
-    """An HTTP server that answers everything with that JSON, and with a date of its own."""
+    """Run an HTTP server that returns this JSON document and Date header for every GET."""
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
@@ -282,11 +282,11 @@ def speaking(document: Any, status: int = 200, date: datetime | None = None) -> 
             self.end_headers()
             self.wfile.write(body)
 
-        def date_time_string(self, timestamp: float | None = None) -> str:  # noqa: ARG002 - the parent has it
+        def date_time_string(self, timestamp: float | None = None) -> str:  # noqa: ARG002 - the base class defines this signature
             return super().date_time_string((date or datetime.now(UTC)).timestamp())
 
         def log_message(self, *_: object) -> None:
-            """Say nothing."""
+            """Suppress the access log."""
 
     with HTTPServer((LOOPBACK, 0), Handler) as server:
         thread = Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True)
@@ -360,7 +360,7 @@ def test_a_port_is_free_or_relays_or_taken() -> None:
 
 @pytest.mark.isolated
 def test_of_a_port_that_is_held_it_is_told_where_relay_was_found_and_no_more() -> None:
-    """It may listen on less than the setting of this shell says."""
+    """The running Relay may be bound to fewer addresses than this shell's setting specifies."""
     with speaking({"status": "ok"}) as url:
         port = int(url.rpartition(":")[2])
         (ours,) = machine.examine_port(Bind("0.0.0.0", port), "RELAY_METRICS_BIND", within=PATIENCE_SECONDS)
@@ -398,7 +398,7 @@ def test_an_address_of_another_machine_is_a_fault() -> None:
     assert "RELAY_BIND" in found.text
 
 
-Usage = namedtuple("Usage", "total used free")  # noqa: PYI024 - what shutil answers is one, too
+Usage = namedtuple("Usage", "total used free")  # noqa: PYI024 - mirrors the return type of shutil.disk_usage
 
 
 @pytest.mark.parametrize(
@@ -466,7 +466,7 @@ def test_a_certificate_and_a_key_that_do_not_fit_are_told_in_words(tmp_path: Pat
 
 
 def authorities(folder: Path, *texts: bytes) -> Settings:
-    """Settings of a gateway that asks for certificates of these authorities."""
+    """Return gateway settings with these client CA certificates."""
     server, clients = certificates.issue(folder, "localhost"), folder / "clients.pem"
     clients.write_bytes(b"".join(texts))
     files = {"CERT": server.certificate, "KEY": server.key, "CLIENT_CA": clients}
@@ -511,7 +511,7 @@ async def test_a_check_that_hangs_ends_with_what_to_do() -> None:
 
 
 class Listener:
-    """Accepts connections on loopback, and keeps every byte that comes."""
+    """A loopback server that records every byte it receives."""
 
     def __init__(self) -> None:
         self.connections = 0
@@ -535,7 +535,7 @@ async def listening(tls: ssl.SSLContext | None = None) -> AsyncIterator[tuple[Li
 async def looked_at(
     database: Database, urls: dict[str, str], within: float = PATIENCE_SECONDS, **settings: str
 ) -> dict[str, Finding]:
-    """What is found of endpoints with these names and urls."""
+    """Create endpoints with these names and URLs, and return their findings."""
     endpoints = Endpoints(database, Vault([new_key()]))
     for name, url in urls.items():
         config = EndpointConfig(name=name, url=url, transport=transport_of(url))
@@ -572,7 +572,7 @@ async def test_why_an_endpoint_cannot_be_reached_is_told(database: Database, nam
 
 
 async def test_no_spelling_of_an_address_that_the_policy_refuses_is_dialled(database: Database) -> None:
-    """Looking whether an endpoint can be reached is no way around the policy."""
+    """The reachability probe must not bypass the egress policy."""
     with Trap() as trap:
         settings = {
             "RELAY_ALLOW_PRIVATE_ENDPOINTS": "false",
@@ -586,7 +586,7 @@ async def test_no_spelling_of_an_address_that_the_policy_refuses_is_dialled(data
 
 
 async def test_a_url_that_cannot_be_read_is_not_shown(database: Database) -> None:
-    """It may be from before urls were read as strictly, and what stands before an @ is a password."""
+    """The URL may predate strict validation and may contain a password."""
     found = await looked_at(database, {"old": "http://user:s3cret@127.0.0.1:1/", "odd": "http://[127.0.0.1]/?s3cret"})
     assert {each.level for each in found.values()} == {Level.FAULT}
     assert not [each.text for each in found.values() if "s3cret" in each.text]
@@ -670,7 +670,7 @@ async def test_an_endpoint_that_says_nothing_is_not_looked_at_for_long(database:
 
 
 async def test_days_that_should_have_gone_are_told_of(database: Database) -> None:
-    """A day that is past its window is nothing to tell of before a day has passed."""
+    """An expired partition is reported only after a grace period of one day."""
     today = datetime.now(UTC).date()
     await make_day(database, "delivery_attempts", today - timedelta(days=31))
     await make_day(database, "journal", today - timedelta(days=31))

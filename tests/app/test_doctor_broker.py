@@ -1,4 +1,4 @@
-"""Claims about what `relay doctor` says of the broker, on a real server."""
+"""Tests for the broker checks of `relay doctor`, using a real server."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ async def test_a_broker_that_hangs_is_a_fault_within_the_check(server: StreamSer
 
 async def test_a_broker_that_evicts_is_a_warning_with_what_to_set(server: StreamServer) -> None:
     server.client.config_set("maxmemory-policy", "allkeys-lfu")
-    assert (await examined(server.url))[0] is Level.OK  # nothing is evicted without a bound
+    assert (await examined(server.url))[0] is Level.OK  # Nothing is evicted without a memory limit.
     server.client.config_set("maxmemory", "64mb")
     level, text = await examined(server.url)
     assert (level, "allkeys-lfu" in text and "noeviction" in text) == (Level.WARNING, True)
@@ -80,7 +80,7 @@ async def test_a_replica_is_a_fault(server: StreamServer) -> None:
 
 @pytest.mark.slow
 async def test_a_server_that_is_asked_for_tls_and_speaks_none_says_what_to_look_at(server: StreamServer) -> None:
-    """It waits for the end of a command that never comes, as one behind a firewall does."""
+    """The server waits for the rest of a command, so the connection hangs as it would behind a firewall."""
     level, text = await examined(server.url.replace("redis://", "rediss://"))
     assert (level, "TLS" in text) == (Level.FAULT, True)
 

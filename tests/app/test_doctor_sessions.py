@@ -1,4 +1,4 @@
-"""Claims about what `relay doctor` says of who is connected: how many may be, and who holds what Relay waits for."""
+"""Tests for the connection and lock checks of `relay doctor`."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.support.messages import numbers
 
 @asynccontextmanager
 async def connected(dsn: str, *names: str) -> AsyncIterator[None]:
-    """Sessions of these names, as processes of Relay have them."""
+    """Open one session for each application name, as Relay's processes do."""
     async with AsyncExitStack() as stack:
         for name in names:
             session = await asyncpg.connect(dsn, server_settings={"application_name": name})
@@ -43,13 +43,14 @@ async def test_what_is_there_is_counted_by_process_and_with_what_it_may_open(
     async with connected(database_dsn, *GATEWAY, *GATEWAY, *DISPATCHER):
         level, text = await told(database)
     assert level is Level.OK
-    assert numbers(text) == [18, 2, 1, 27]  # This shell's need, gateways, dispatchers, and their need.
+    # Connections for these settings, gateways, dispatchers, and their connections.
+    assert numbers(text) == [18, 2, 1, 27]
 
 
 async def test_where_those_that_are_there_may_open_more_than_there_is_that_is_a_warning(
     database: Database, database_dsn: str
 ) -> None:
-    """None of them has all that it may have, so nothing has failed yet."""
+    """No pool is full yet, so nothing has failed so far."""
     async with database.connection() as connection:
         most = await connection.fetchval("select current_setting('max_connections')::integer")
     pool = str(most // 2 - 10)
@@ -92,7 +93,7 @@ async def test_where_nobody_waits_nothing_is_said_of_locks(database: Database) -
 
 
 async def test_a_lock_that_keeps_the_doctor_itself_waiting_is_named(database_dsn: str) -> None:
-    """No process of Relay runs, and what is asked of the table ends by its own bound."""
+    """No Relay process is running, and the doctor's own query on the table times out."""
     holder = await asyncpg.connect(database_dsn)
     pid = holder.get_server_pid()
     try:

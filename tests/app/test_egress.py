@@ -1,4 +1,4 @@
-"""Claims about the policy that both processes build from the same settings."""
+"""Tests for the egress policy that the gateway and the dispatcher build from settings."""
 
 from __future__ import annotations
 

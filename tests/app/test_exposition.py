@@ -1,4 +1,4 @@
-"""Claims about the dispatcher's own small HTTP."""
+"""Tests for the dispatcher's health and metrics routes."""
 
 from __future__ import annotations
 
@@ -9,16 +9,15 @@ from tests.support.asgi import call
 
 
 class Dispatcher:
-    """A dispatcher that drains when it is told to."""
+    """A dispatcher whose draining state the test controls."""
 
     draining = False
 
     def expose(self, accept: str) -> tuple[str, bytes]:
-        """Its numbers, and what they were asked for."""
+        """Return a metrics body that echoes the Accept header."""
         return "text/plain", f"asked={accept}".encode()
 
     def is_draining(self) -> bool:
-        """Whether it was told."""
         return self.draining
 
 

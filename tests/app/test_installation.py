@@ -1,4 +1,4 @@
-"""Claims about finding the database and about the key file beside the embedded one."""
+"""Tests for locating the database and for the embedded database's key file."""
 
 from __future__ import annotations
 

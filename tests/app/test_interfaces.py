@@ -1,4 +1,4 @@
-"""Claims about the machine's own addresses."""
+"""Tests for discovering this machine's IP addresses."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about signals to a process in the foreground, each with a process of its own."""
+"""Tests for signal handling in a foreground process. Each test starts its own process."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def running(
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         text=True,
-        preexec_fn=prepare,  # noqa: PLW1509 - it sets one signal
+        preexec_fn=prepare,  # noqa: PLW1509 - it only sets one signal handler
     )
     guard = threading.Timer(PATIENCE_SECONDS, process.kill)
     guard.start()

@@ -1,4 +1,4 @@
-"""Claims about addresses: what can be bound, what is refused, and in which words."""
+"""Tests for binding listening sockets."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about a key that is written straight into the database."""
+"""Tests for creating an API key directly in the database."""
 
 from __future__ import annotations
 

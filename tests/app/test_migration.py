@@ -1,4 +1,4 @@
-"""Claims about bringing a database to shape from a command: how long it may take, and what is said meanwhile."""
+"""Tests for the timeouts and progress messages of migrations."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about the folders of numbers that a killed parent leaves behind."""
+"""Tests for cleaning up the metrics directories that a killed parent leaves behind."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ PREFIX = "relay-tried-"
 
 @pytest.fixture(autouse=True)
 def place(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """Where temporary folders are."""
+    """Redirect temporary directories to `tmp_path`."""
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     return tmp_path
 

@@ -1,4 +1,4 @@
-"""Claims about where Relay listens: open to others only once somebody has a credential."""
+"""Tests that Relay binds to a non-loopback address only when a credential exists."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about how long a worker may take to stop: what it waits for, one after the other, fits into its bound."""
+"""Tests that a worker's sequential shutdown steps fit within its shutdown timeout."""
 
 from __future__ import annotations
 

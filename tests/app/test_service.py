@@ -1,4 +1,4 @@
-"""Claims about what a parent process does before its crews start, and what it watches afterwards."""
+"""Tests for the parent process's startup checks and supervision."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ async def test_a_keeper_of_the_database_that_dies_of_a_bug_is_noticed() -> None:
 
 async def test_whoever_stops_watching_leaves_the_keeper_at_work() -> None:
     keeper = asyncio.create_task(asyncio.Event().wait())
-    site = Site("", "", None, None, asks_for_keys=False, crews=(), keeper=keeper)  # type: ignore[arg-type] # of a task, its end is all that counts
+    site = Site("", "", None, None, asks_for_keys=False, crews=(), keeper=keeper)  # type: ignore[arg-type] # only the task's completion matters
     watching = asyncio.create_task(site.watch())
     await asyncio.sleep(0)
     watching.cancel()

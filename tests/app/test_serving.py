@@ -1,4 +1,4 @@
-"""Claims about the HTTP server around an application: what precedes a request is bounded, and its end is orderly."""
+"""Tests for the HTTP server's limits, timeouts and graceful shutdown."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ async def hello(_: Scope, __: Receive, send: Send) -> None:
 
 
 class Running:
-    """A server of one test."""
+    """A server started for one test."""
 
     def __init__(self, url: str, stop: asyncio.Event, task: asyncio.Task[None]) -> None:
         self.url = url
@@ -76,7 +76,7 @@ def place_of(server: Running) -> tuple[str, int]:
 
 
 async def until_refused(server: Running) -> None:
-    """Return once nobody can connect any more."""
+    """Wait until the server refuses connections."""
     while True:
         try:
             async with await Wire.connect(server.url):
@@ -95,7 +95,7 @@ async def test_an_endless_head_is_refused_soon_after_the_limit() -> None:
                 break
         try:
             reply = await wire.reply()
-        except Cut:  # the close overtook the answer, since there was more to read
+        except Cut:  # Closing with unread data can reset the connection before the response arrives.
             return
         assert reply.status == 400
         assert reply.json()["code"] == "malformed"
@@ -119,7 +119,7 @@ async def test_a_head_within_the_limit_is_served_however_small_its_pieces() -> N
 
 
 async def echo(scope: Scope, receive: Receive, send: Send) -> None:
-    """Answer with the body, and with the headers that came as a header."""
+    """Echo the body, and echo the request's `x-` headers in one response header."""
     intake = Intake.of(scope, receive)
     body = b"".join([await intake.read(1 << 20)])
     told = b";".join(b"%b=%b" % header for header in scope["headers"] if header[0].startswith(b"x-"))
@@ -142,7 +142,7 @@ OFFERS = {
 async def test_an_offer_of_another_protocol_costs_no_request_its_body(offer: bytes, framed: bytes, step: int) -> None:
     request_bytes = POST + offer + framed
     async with served(echo) as server, await Wire.connect(server.url) as wire:
-        for _ in range(2):  # and none of its bytes is taken for the next request
+        for _ in range(2):  # The second round shows that no bytes leak into the next request.
             for position in range(0, len(request_bytes), step):
                 await wire.write(request_bytes[position : position + step])
             assert (await wire.reply()).body == b"hello"
@@ -202,7 +202,7 @@ async def test_a_long_body_and_the_head_behind_it_are_counted_apart() -> None:
         POST + b"transfer-encoding: gzip, chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n",
         POST + b"content-length: -1\r\n\r\n",
     ],
-    ids=["no chunk size", "no end of a chunk", "unknown coding", "two codings", "no length"],
+    ids=["invalid chunk size", "unterminated chunk", "unknown coding", "two codings", "negative length"],
 )
 async def test_framing_that_is_none_is_told(rest: bytes) -> None:
     async with served(echo) as server, await Wire.connect(server.url) as wire:
@@ -228,7 +228,7 @@ async def test_a_client_that_says_nothing_more_gets_its_answer() -> None:
     async with served(slow) as server, await Wire.connect(server.url) as wire, await Wire.connect(server.url) as other:
         await wire.write(POST + b"content-length: 5\r\n\r\nhello")
         wire.end()
-        await other.write(b"no http")  # answered after the end of the first was read
+        await other.write(b"no http")  # The server responds to this only after it has read the first client's EOF.
         assert (await other.reply()).status == 400
         may_answer.set()
         reply = await wire.reply()
@@ -264,7 +264,7 @@ async def test_a_body_that_ends_too_soon_is_told() -> None:
         assert (reply.status, reply.json()["code"]) == (400, "malformed")
 
 
-@pytest.mark.parametrize("said", [b"", b"GET / HTTP/1.1\r\nhost: relay"], ids=["nothing", "half a head"])
+@pytest.mark.parametrize("said", [b"", b"GET / HTTP/1.1\r\nhost: relay"], ids=["nothing", "partial head"])
 async def test_a_connection_that_says_nothing_whole_is_closed_in_time(said: bytes) -> None:
     async with served(hello, timeouts=SHORT_HEAD) as server, await Wire.connect(server.url) as wire:
         await wire.write(said)
@@ -322,7 +322,7 @@ async def test_a_stop_answers_what_a_kept_connection_brings_shortly_and_says_tha
 async def test_a_request_that_crosses_the_end_of_its_kept_connection_meets_no_reset(
     why: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """It was not read, and whoever sent it may know that: HAProxy repeats what ended so, and nothing that was reset."""
+    """HAProxy retries an unread request after a clean close, but not after a reset."""
     timeouts = ConnectionTimeouts(grace=0.0, keep_alive=0 if why == "idle" else 75)
     loop, part = asyncio.get_running_loop(), serving.BoundedHead._part
     with socket.socket() as kept:
@@ -349,7 +349,7 @@ async def test_a_request_that_crosses_the_end_of_its_kept_connection_meets_no_re
 
 
 async def test_who_has_connected_before_a_stop_is_answered() -> None:
-    """Accepted or not: the system tells the client that it is connected."""
+    """The kernel completes the connection even before the server accepts it."""
     loop = asyncio.get_running_loop()
     async with served(hello) as server:
         waiting = [socket.create_connection(place_of(server)) for _ in range(30)]
@@ -413,7 +413,8 @@ async def test_an_answer_that_nobody_reads_is_given_up() -> None:
     async def large(_: Scope, __: Receive, send: Send) -> None:
         await send({"type": "http.response.start", "status": 200, "headers": []})
         await send({"type": "http.response.body", "body": bytes(32 << 20), "more_body": True})
-        await send({"type": "http.response.body", "body": b""})  # waits until there is room, or nobody left
+        # Blocks until the buffer drains or the connection closes.
+        await send({"type": "http.response.body", "body": b""})
         over.set()
 
     async with served(large, unread_seconds=0.5) as server:

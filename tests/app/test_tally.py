@@ -1,4 +1,4 @@
-"""Claims about what a process adds to the signals: all of what happened, once, and nobody waits for it."""
+"""Tests for the statistics buffer, which writes every count exactly once in the background."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ DEADLINE = 20.0
 
 
 class Moves(Signals):
-    """Signals whose writes can fail."""
+    """A signals store whose writes can be made to fail."""
 
     is_away = False
 

@@ -1,4 +1,4 @@
-"""Claims about the file in which the receiver keeps what it was taught."""
+"""Tests for the file that stores the test receiver's signing secrets."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about what a worker and its parent tell each other."""
+"""Tests for the control socket between a worker and its parent."""
 
 from __future__ import annotations
 

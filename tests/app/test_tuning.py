@@ -1,4 +1,4 @@
-"""What the dispatcher's parts are told, by the settings."""
+"""Tests for deriving the sender's limits from settings."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Claims about `relay up`, with everything real: it starts on nothing, shows an event's way, leaves nothing behind."""
+"""End-to-end tests for `relay up`: startup from an empty directory, the demo, and cleanup."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ from tests.support.installation import (
 
 @pytest.fixture(scope="module")
 def running(tmp_path_factory):
-    """One `relay up --dev --demo`, for the tests that leave it running. It must stop cleanly after them."""
+    """Share one `relay up --dev --demo` among tests that leave it running, and check that it stops cleanly."""
     installation = Installation(tmp_path_factory.mktemp("up"), None)
     try:
         service = installation.up("--dev", "--demo")
@@ -65,7 +65,7 @@ async def closed(service: Service, receipt_id: str) -> dict[str, Any]:
 
 
 def pasted(command: str, **environment: str) -> dict[str, Any]:
-    """What a command that was printed answers in a shell."""
+    """Run a printed command in a shell and return its JSON output."""
     done = subprocess.run(
         ["sh", "-c", command], env={"PATH": os.environ["PATH"], **environment}, capture_output=True, check=True
     )
@@ -150,7 +150,7 @@ async def test_a_relay_that_has_keys_prints_commands_that_take_one_and_says_that
 
     receiver = f"{LOOPBACK}:{free_port()}"
     without = alone.up("--dev", "--demo", testkit_bind=receiver)
-    record = without.wait_for(lambda line: "demonstration" in line, START_SECONDS, "says why not")
+    record = without.wait_for(lambda line: "demonstration" in line, START_SECONDS, "explains why the demo was skipped")
     assert record["demonstration"] is None
     assert "RELAY_API_KEY" in record["fault"]
     endpoint = pasted(without.started["first_endpoint"], RELAY_API_KEY=secret)
@@ -211,7 +211,7 @@ async def test_a_database_that_dies_is_started_again_and_events_are_taken_again(
         return post(service, b'{"type": "after.the.crash"}').status_code == 202
 
     await eventually(lives_again, START_SECONDS, "a new server")
-    await eventually(takes_events, START_SECONDS, "an event is taken")
+    await eventually(takes_events, START_SECONDS, "an event is accepted")
 
 
 async def test_an_interrupted_start_leaves_no_server_running(alone: Installation) -> None:

@@ -1,4 +1,4 @@
-"""Claims about `relay up --replicas 3`, with everything real."""
+"""End-to-end tests for `relay up --replicas 3`."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ EVENT = b'{"type": "invoice.paid"}'
 
 
 def primary_of(alone: Installation) -> Path | None:
-    """The folder of the primary; None while there is none, between a loss and a promotion."""
+    """Return the primary's directory, or None during a failover."""
     clusters = [alone.folder / "data" / "pg" / name for name in REPLICAS]
     return next((cluster for cluster in clusters if cluster.exists() and not is_standby(cluster)), None)
 
@@ -33,12 +33,12 @@ async def test_an_event_is_on_two_of_three_servers_and_survives_the_loss_of_the_
     assert first.json()["durability"] == {"confirmed": 2, "of": 3}
     lost = primary_of(alone)
     assert lost is not None
-    shutil.rmtree(lost, ignore_errors=True)  # its server may put something there meanwhile
+    shutil.rmtree(lost, ignore_errors=True)  # The running server may still be writing files.
 
     async def another_takes_events() -> bool:
         return post(service, EVENT).status_code == 202 and primary_of(alone) not in (lost, None)
 
-    await eventually(another_takes_events, START_SECONDS, "another server takes events")
+    await eventually(another_takes_events, START_SECONDS, "a new primary accepts events")
     with api(service) as client:
         assert client.get(f"/v1/receipts/{first.json()['receipt_id']}").status_code == 200
     assert service.stop() == 0

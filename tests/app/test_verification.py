@@ -1,4 +1,4 @@
-"""Claims about a verification as a whole: what it leaves behind, how it ends, and how it keeps its pace."""
+"""Tests for a whole verification run: its recorded result, cancellation and window sizing."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from relay.store.db.database import Database
 from tests.store import bulk
 from tests.store.world import World, event
 
-MEBIBYTE = 1024  # of what the system counts memory in
+MEBIBYTE = 1024  # `ru_maxrss` is in kibibytes.
 
 
 @pytest.fixture
@@ -29,7 +29,7 @@ def world(database: Database) -> World:
 
 
 def nobody(*_: object) -> None:
-    """Watches no progress, and hears no note."""
+    """Discard progress updates and notes."""
 
 
 async def test_one_that_came_to_its_end_is_kept(world: World, installation: Installation) -> None:
@@ -63,7 +63,7 @@ async def test_one_that_is_cancelled_leaves_nothing(world: World, installation: 
 
 
 async def gone(world: World) -> None:
-    """Wait until the server has no connection of a verification. Raises `TimeoutError`."""
+    """Wait until the verification's connections are closed, or raise `TimeoutError`."""
     async with asyncio.timeout(60):
         while await world.value("select count(*) from pg_stat_activity where application_name = 'relay verify'"):
             pass

@@ -1,4 +1,4 @@
-"""Claims about the frame of a worker process."""
+"""Tests for a worker process's entry point."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from relay.process.control_socket import Ready, Refused, WorkerEnd, decode
 
 @pytest.fixture
 def unfrozen() -> Iterator[None]:
-    """Whatever is frozen inside the test is an object like any other after it."""
+    """Unfreeze the garbage collector before and after the test."""
     gc.unfreeze()
     yield
     gc.unfreeze()
@@ -25,7 +25,7 @@ def unfrozen() -> Iterator[None]:
 @pytest.mark.usefixtures("unfrozen")
 def test_what_a_worker_starts_with_is_walked_by_no_later_collection() -> None:
     ours, its = socket.socketpair()
-    started_with = [[] for _ in range(1000)]  # type: ignore[var-annotated]  # what is in them does not matter
+    started_with = [[] for _ in range(1000)]  # type: ignore[var-annotated] # the contents do not matter
     with ours:
         tether = WorkerEnd(its.detach())
         worker.ready(tether)
@@ -37,7 +37,7 @@ def test_what_a_worker_starts_with_is_walked_by_no_later_collection() -> None:
 
 
 def test_a_worker_that_lacks_a_library_is_refused_in_words_and_does_not_crash() -> None:
-    """The broker's client is imported late, in the body."""
+    """The broker client is imported lazily, inside the worker's main function."""
     program = """
 import sys
 from relay.process.roles import Role
