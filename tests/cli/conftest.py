@@ -1,4 +1,4 @@
-"""A whole Relay for the client commands, started once for the folder, and commands run against it."""
+"""Fixtures that start one Relay for this directory and run CLI commands against it."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ class Shell:
         )
 
     def document(self, *words: str, stdin: bytes = b"") -> Any:
-        """Run a command that must succeed; answers its JSON."""
+        """Run a command that must succeed and return its JSON output."""
         done = self.run(*words, stdin=stdin)
         assert done.returncode == 0, done.stderr
         assert done.stdout.isascii()
@@ -65,12 +65,12 @@ class Shell:
 
 
 def broken(library: str, folder: Path) -> None:
-    """In that folder a library that cannot be imported, for it wants another one that is not installed."""
+    """Write a module that shadows `library` and fails to import because a dependency is missing."""
     (folder / f"{library}.py").write_text("import missing_part\n")
 
 
 def only_line(stderr: bytes) -> str:
-    """The one line that a fault is told in, without the program's name."""
+    """Return the single error line, without the program name."""
     (line,) = stderr.decode().splitlines()
     assert line.startswith("relay: ")
     return line.removeprefix("relay: ")
@@ -114,7 +114,7 @@ def _load_one_certificate_authority(small_bundle, monkeypatch):
 
 @pytest.fixture(scope="package")
 def relay(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Service]:
-    """Gateway, dispatcher and receiver with a database of their own."""
+    """Run a gateway, a dispatcher and a receiver with their own database."""
     installation = Installation(tmp_path_factory.mktemp("relay"), None)
     try:
         service = installation.up("--dev", telegram_url=NO_PLATFORM)
@@ -126,11 +126,11 @@ def relay(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Service]:
 
 @pytest.fixture
 def shell(relay: Service) -> Shell:
-    """Commands that talk to the running Relay."""
+    """Provide a shell that is connected to the running Relay."""
     return Shell(RELAY_URL=relay.url, RELAY_TELEGRAM_URL=NO_PLATFORM)
 
 
 @pytest.fixture
 def lonely() -> Shell:
-    """Commands without a Relay to talk to."""
+    """Provide a shell with no Relay to connect to."""
     return Shell()

@@ -28,7 +28,7 @@ def run_in_process(words, environment, stdin, stdout, stderr):
 
 @contextmanager
 def _as_descriptor_0(descriptor):
-    """Commands read payloads from descriptor 0, not from `sys.stdin`."""
+    """Redirect descriptor 0, because commands read payloads from it and not from `sys.stdin`."""
     saved = os.dup(0)
     os.dup2(descriptor, 0)
     try:

@@ -1,4 +1,4 @@
-"""An HTTP server that answers as a test says, for what a real Relay does not do on demand: losing an answer, say."""
+"""A scripted HTTP server for behavior that a real Relay cannot produce on demand, such as a dropped response."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.support.installation import LOOPBACK
 
 @dataclass(frozen=True)
 class Call:
-    """A request that came."""
+    """A recorded request."""
 
     method: str
     path: str
@@ -27,12 +27,12 @@ class Call:
 LOSE_THE_ANSWER = None
 
 Answer = tuple[int, Any] | None
-"""A status and its JSON, or the connection is closed without a word."""
+"""A status and a JSON body, or None to close the connection without responding."""
 
 
 @dataclass
 class ScriptedApi:
-    """Answers each call by `answer`, and keeps what was asked."""
+    """An API that handles each request with `respond` and records it."""
 
     answer: Callable[[Call], Answer]
     calls: list[Call] = field(default_factory=list)
@@ -41,7 +41,7 @@ class ScriptedApi:
 
 @contextmanager
 def scripted(answer: Callable[[Call], Answer], tls: SSLContext | None = None) -> Iterator[ScriptedApi]:
-    """Serve the answers inside the block, over TLS if there is a context for it."""
+    """Run the server for the duration of the block, over TLS if `tls` is given."""
     api = ScriptedApi(answer)
 
     class Handler(BaseHTTPRequestHandler):
@@ -65,14 +65,14 @@ def scripted(answer: Callable[[Call], Answer], tls: SSLContext | None = None) ->
             self.end_headers()
             self.wfile.write(body)
 
-        do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = _do  # noqa: N815 - the names that the library calls
+        do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = _do  # noqa: N815 - http.server dispatches on these names
 
         def log_message(self, *_: object) -> None:
-            """Say nothing."""
+            """Suppress the access log."""
 
     class Server(ThreadingHTTPServer):
         def handle_error(self, request: Any, client_address: Any) -> None:
-            """Say nothing of who does not believe the certificate."""
+            """Ignore errors from clients that reject the certificate."""
 
     with Server((LOOPBACK, 0), Handler) as server:
         api.url = f"{'https' if tls else 'http'}://{LOOPBACK}:{server.server_port}"

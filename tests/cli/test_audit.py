@@ -1,4 +1,4 @@
-"""Claims about `relay audit`: what was entered is shown, as it is to a program and as a table to a person."""
+"""Tests for the JSON and table output of `relay audit`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about whom the commands believe a certificate: the authorities of the environment, on this machine too."""
+"""Tests that commands trust the CA bundle from the environment, including for localhost."""
 
 from __future__ import annotations
 
@@ -17,18 +17,17 @@ PROXIES = {"HTTPS_PROXY": NOTHING_LISTENS, "ALL_PROXY": NOTHING_LISTENS}
 
 
 def nothing(_: Call) -> Answer:
-    """An empty list."""
     return 200, {"data": [], "next_cursor": None}
 
 
 def named(url: str) -> str:
-    """The same place by its name, which is what the certificates have."""
+    """Replace the URL's IP address with the hostname in the certificates."""
     return url.replace(LOOPBACK, HERE)
 
 
 @pytest.fixture(scope="module")
 def authority() -> Authority:
-    """A private one."""
+    """Create a private certificate authority."""
     return Authority()
 
 
@@ -49,7 +48,7 @@ def test_a_private_authority_is_believed_on_this_machine_and_no_proxy_asked(
         ("relay.example.com", False, True, {"RELAY_URL"}),
         (HERE, True, True, set()),
     ],
-    ids=["unknown authority", "another name", "expired"],
+    ids=["unknown authority", "wrong hostname", "expired"],
 )
 def test_a_certificate_that_is_not_believed_is_told_with_the_remedy(
     lonely: Shell, authority: Authority, tmp_path: Path, name: str, expired: bool, trusted: bool, remedy: set[str]

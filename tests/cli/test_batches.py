@@ -1,4 +1,4 @@
-"""Claims about changes of many dead letters: batches, names, lost answers, and where they stop."""
+"""Tests for bulk dead-letter commands: batching, idempotency keys, dropped responses and termination."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.support.messages import numbers
 
 
 class DeadLetters:
-    """So many dead letters, of which each re-drive takes as many as it may; `again` of them die at once."""
+    """A dead-letter API with `count` entries. In each batch, `failing_again` entries fail again immediately."""
 
     def __init__(self, count: int, *, again: int = 0) -> None:
         self.count = count

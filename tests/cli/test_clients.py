@@ -1,4 +1,4 @@
-"""Claims about the commands that talk to a running Relay."""
+"""Tests for the commands that call a running Relay."""
 
 from __future__ import annotations
 
@@ -145,7 +145,7 @@ async def test_watching_says_meanwhile_why_it_has_not_arrived(relay: Service, sh
 
     error = await eventually(attempted, START_SECONDS, "the first attempt is recorded")
     shown = shell.run("receipt", receipt, "--watch", "--timeout", "2", "--text").stdout.decode()
-    # The story at the end begins with the receipt's id. Before it, the error appears once, however often it is polled.
+    # The final timeline starts with the receipt ID. Before it, the error appears once, however often it is polled.
     meanwhile, _, story = " ".join(shown.split()).partition(receipt)
     assert meanwhile.count(error) == 1
     assert error in story

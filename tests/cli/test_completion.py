@@ -1,4 +1,4 @@
-"""Claims about completion: what each shell is told, and that a real bash offers it."""
+"""Tests for shell completion, including one with a real bash."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ printf '%s\\n' "${COMPREPLY[@]}"
 
 
 def offered_by_bash(*words: str) -> list[str]:
-    """What bash knows of the command after its start-up line, then what it offers for the last of the words."""
+    """Return bash's completion spec for `relay`, followed by its completions for the last word."""
     path = os.pathsep.join([str(RELAY.parent), os.environ["PATH"]])
     done = subprocess.run(
         ["bash", "--norc", "-c", ASK_BASH, "bash", *words],
@@ -58,7 +58,7 @@ def test_bash_offers_what_can_follow(lonely: Shell, words: tuple[str, ...], offe
 @pytest.mark.parametrize("shell_name", ["bash", "zsh", "fish"])
 def test_each_shell_gets_a_script_for_its_startup_file(lonely: Shell, shell_name: str) -> None:
     if shell_name == "bash" and shutil.which("bash") is None:
-        pytest.skip("the script for bash asks it for its version")
+        pytest.skip("generating the bash script requires bash")
     done = lonely.run(environment={"_RELAY_COMPLETE": f"{shell_name}_source"})
     assert (done.returncode, done.stderr) == (0, b"")
     assert f"_RELAY_COMPLETE={shell_name}_complete" in done.stdout.decode()

@@ -1,4 +1,4 @@
-"""Claims about `relay keys`, `relay sources` and `relay tenants`: the first key without a gateway, all else by one."""
+"""Tests for `relay keys`, `relay sources` and `relay tenants`. The first key is created without a gateway."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ from tests.support.installation import LOOPBACK, Installation, Service
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Where the Relay of this module lives."""
+    """Create the directory of this module's Relay."""
     return tmp_path_factory.mktemp("guarded")
 
 
 @pytest.fixture(scope="module")
 def guarded(folder: Path) -> Iterator[tuple[Service, str]]:
-    """A Relay whose first key was created before it started, and that key's secret."""
+    """Create a key, start Relay, and provide the service and the key's secret."""
     installation = Installation(folder, None)
     try:
         lonely = Shell(RELAY_DATA_DIR=str(installation.folder / "data"))
@@ -38,7 +38,7 @@ def guarded(folder: Path) -> Iterator[tuple[Service, str]]:
 
 @pytest.fixture
 def admin(guarded: tuple[Service, str]) -> Shell:
-    """Commands that show the first key."""
+    """Provide a shell that authenticates with the first key."""
     service, secret = guarded
     return Shell(RELAY_URL=service.url, RELAY_API_KEY=secret)
 

@@ -1,4 +1,4 @@
-"""Claims about re-driving and discarding from the command line, against a running Relay."""
+"""Tests for re-driving and discarding dead letters against a running Relay."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from tests.support.messages import numbers
 
 
 def refuses(relay: Service, shell: Shell, name: str) -> str:
-    """An endpoint that takes nothing, for the type of its name; answers its id."""
+    """Add an endpoint that returns 400 for events of type `name`, and return its ID."""
     made = shell.document("endpoints", "add", receiver(relay, "/status/400"), "--name", name, "--type", name)
     return str(made["id"])
 
 
 def mend(relay: Service, endpoint: str) -> None:
-    """Have the endpoint take what it gets."""
+    """Point the endpoint at a URL that accepts deliveries."""
     body = {"url": receiver(relay, "/ok/mended")}
     httpx.patch(
         f"{relay.url}/v1/endpoints/{endpoint}", json=body, trust_env=False, verify=TRUSTING_NOBODY
@@ -29,7 +29,7 @@ def mend(relay: Service, endpoint: str) -> None:
 
 
 def dead(shell: Shell, event_type: str) -> str:
-    """The receipt of an event that is a dead letter now."""
+    """Send an event, wait until it is a dead letter, and return its receipt ID."""
     receipt = str(shell.document("send", event_type)["receipt_id"])
     done = shell.run("receipt", receipt, "--watch")
     assert f"`relay redrive {receipt}`" in only_line(done.stderr)

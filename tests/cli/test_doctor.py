@@ -1,4 +1,4 @@
-"""Claims about `relay doctor` as a command: what it says of a Relay that runs, of one that does not, its exit code."""
+"""Tests for the output and exit code of `relay doctor`."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.support.messages import numbers
 
 @pytest.fixture
 def beside(relay: Service, shell: Shell) -> Shell:
-    """Commands with the settings of the running Relay."""
+    """Provide a shell with the running Relay's settings."""
     started = relay.started
     shell.environment |= {
         "RELAY_DATA_DIR": str(started["data_dir"]),
@@ -31,7 +31,7 @@ def beside(relay: Service, shell: Shell) -> Shell:
 
 @pytest.fixture
 def lonely(lonely: Shell, tmp_path: Path) -> Shell:
-    """Commands that examine only this test's directory and ports, never the default ones."""
+    """Provide a shell that checks only this test's directory and ports, never the default ones."""
     binds = ("RELAY_BIND", "RELAY_METRICS_BIND", "RELAY_TESTKIT_BIND")
     lonely.environment |= {"RELAY_DATA_DIR": str(tmp_path), **{name: f"{LOOPBACK}:{free_port()}" for name in binds}}
     return lonely
@@ -53,7 +53,6 @@ def test_nothing_is_wrong_with_a_relay_that_runs(relay: Service, beside: Shell) 
 
 
 def test_a_shell_without_the_settings_of_the_relay_that_runs_is_told_so_once(relay: Service, beside: Shell) -> None:
-    """And what waits for a person is told."""
     del beside.environment["RELAY_ALLOW_PRIVATE_ENDPOINTS"]
     beside.document(
         "endpoints", "add", f"{relay.started['receiver']}/status/410", "--name", "departed", "--type", "departed.now"
@@ -105,7 +104,7 @@ def test_faults_of_the_settings_are_found_too(lonely: Shell) -> None:
 
 
 def test_a_library_that_cannot_be_imported_is_a_finding_beside_the_others(lonely: Shell, tmp_path: Path) -> None:
-    """As on Debian 12, whose Python lets the broker's client want a library that no later one needs."""
+    """On Debian 12's Python, the broker client needs a library that later versions do not."""
     broken("redis", tmp_path)
     done = lonely.spawn(
         "doctor", environment={"PYTHONPATH": str(tmp_path), "RELAY_BROKER_URL": f"redis://{LOOPBACK}:{free_port()}"}

@@ -1,4 +1,4 @@
-"""Claims about how a command that cannot do it says so: one line, what to do, the right exit code, no traceback."""
+"""Tests that CLI errors are one line with advice, the right exit code and no traceback."""
 
 from __future__ import annotations
 
@@ -192,7 +192,7 @@ def test_a_proxy_of_the_environment_is_not_asked_for_a_relay_on_this_machine(lon
 
 
 def test_a_proxy_of_the_environment_is_asked_for_a_relay_elsewhere(lonely: Shell) -> None:
-    # The command takes this spelling of 127.0.0.1 for another host. Even without the proxy, nothing leaves loopback.
+    # The command treats this spelling of 127.0.0.1 as a remote host. Even without the proxy, nothing leaves loopback.
     elsewhere = f"http://127.1:{free_port()}"
     with scripted(no_endpoints) as proxy:
         done = lonely.run("endpoints", "list", environment={"HTTP_PROXY": proxy.url, "RELAY_URL": elsewhere})
@@ -203,7 +203,7 @@ def test_a_proxy_of_the_environment_is_asked_for_a_relay_elsewhere(lonely: Shell
 
 
 class Stranger(BaseHTTPRequestHandler):
-    """Answers everything in the same way, and is no Relay."""
+    """A handler that returns the same HTML page for every GET."""
 
     status = 200
 
@@ -218,7 +218,7 @@ class Stranger(BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def log_message(self, *_: object) -> None:
-        """Say nothing."""
+        """Suppress the access log."""
 
 
 @contextmanager

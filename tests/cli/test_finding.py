@@ -1,4 +1,4 @@
-"""Claims about what commands are given by id or by name: an id wins, and a name that several have wins nothing."""
+"""Tests for looking up resources by ID or name."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ COMMANDS = [
 
 
 def words(kind: str, command: tuple[str, ...], wanted: str) -> list[str]:
-    """The command, for what is wanted."""
+    """Build the command's arguments for this ID or name."""
     return [kind, *(each.format(wanted) for each in command)]
 
 
 def of(kind: str, *named: tuple[str, str]) -> list[dict[str, str]]:
-    """A list of the API, of these ids and names."""
+    """Build API list entries from (ID suffix, name) pairs."""
     return [{"id": f"{PREFIXES[kind]}{number}", "name": name} for number, name in named]
 
 

@@ -1,4 +1,4 @@
-"""Claims about the commands that list and watch: filters, cursors, how much is shown, and what a person sees of it."""
+"""Tests for the commands that list and watch: filters, cursors, limits and terminal output."""
 
 from __future__ import annotations
 

@@ -1,5 +1,8 @@
-"""Claims about every command that talks to Relay, whatever its streams are: the exit code tells the truth about the
-deed, odd text from elsewhere spoils nothing, and a reader who leaves early is no fault."""
+"""Tests that run every API command with unusual streams and text.
+
+The exit code reports whether the operation succeeded. Unusual text from the server is escaped, and a broken pipe is not
+an error.
+"""
 
 from __future__ import annotations
 
@@ -187,7 +190,7 @@ DOING = [
     "dlq discard --yes",
 ]
 AT_HOME = ["migrate", "keys create --local", "keys reencrypt", "secret-key --add"]
-"""What changes something without a Relay to talk to."""
+"""Commands that make changes without a running Relay."""
 
 CHANGES_NOTHING = {
     *("audit", "config", "deliveries", "doctor", "endpoints list", "endpoints show", "keys list", "receipt", "verify"),
@@ -198,21 +201,21 @@ RUNS = {"up", "gateway", "dispatcher", "testkit"}
 DISK_FULL = os.strerror(errno.ENOSPC)
 
 QUIET: Any = {"stdin": subprocess.DEVNULL, "capture_output": True}
-"""How a command is run that could otherwise read what is meant for the tests."""
+"""Keeps a subprocess from reading the test runner's stdin."""
 
 each_command = pytest.mark.parametrize("command", [*SHOWING, *DOING], indirect=True)
 
 
 @pytest.fixture
 def command(request: pytest.FixtureRequest, tmp_path: Path) -> str:
-    """A command line, with the files that it names."""
+    """Create the files that the command line refers to, and return the command line."""
     (tmp_path / "events.jsonl").write_text('{"type": "invoice.paid", "payload": {}}\n')
     (tmp_path / "schema.json").write_text("{}")
     return str(request.param).format(folder=tmp_path)
 
 
 def test_every_command_that_changes_something_is_among_these() -> None:
-    """A new command is put here, or said to change nothing."""
+    """Add each new command to one of the lists above."""
     every = {" ".join(context.command_path.split()[1:]) for context, _ in commands()}
     done = {name for name in every for line in (*DOING, *AT_HOME) if f"{line} ".startswith(f"{name} ")}
     measures = {name for name in every if name.startswith("loadtest ")}
@@ -222,7 +225,7 @@ def test_every_command_that_changes_something_is_among_these() -> None:
 
 @pytest.fixture
 def api(lonely: Shell) -> Iterator[ScriptedApi]:
-    """A Relay all of whose texts are odd."""
+    """Provide a fake API whose text fields contain non-ASCII and control characters."""
 
     def answer(call: Call) -> Answer:
         return 200, ANSWERS[f"{call.method} {call.path.partition('?')[0]}"]
@@ -271,7 +274,7 @@ def test_a_closed_stdout_is_no_fault(api: ScriptedApi, lonely: Shell, command: s
 
 
 def test_whoever_is_started_has_the_descriptors_that_were_closed() -> None:
-    """The processes of `relay up` ended at once where its stderr was closed, and nobody said why."""
+    """Otherwise, the workers of `relay up` exit silently when its stderr is closed."""
     child = "import os; [os.fstat(each) for each in range(3)]"
     code = (
         "import subprocess, sys\nfrom relay.cli.output.streams import prepared_streams\n"

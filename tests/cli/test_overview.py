@@ -1,4 +1,4 @@
-"""Claims about the overview: what is shown of what processes serve, from fixed texts."""
+"""Tests for the `relay top` overview, computed from fixed metrics text."""
 
 from __future__ import annotations
 

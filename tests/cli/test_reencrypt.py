@@ -1,4 +1,4 @@
-"""Claims about what `relay keys reencrypt` and `relay secret-key --add` say, straight on a database."""
+"""Tests for `relay keys reencrypt` and `relay secret-key --add`, which work without a running Relay."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def shell_with(dsn: str, *keys: Secret) -> Shell:
 
 
 async def endpoints(database: Database, *keys: Secret, name: str) -> None:
-    """An endpoint that a process with these keys makes."""
+    """Create an endpoint as a process with these keys would."""
     vault = Vault(keys)
     await agree_on_keys(database, vault)
     await World.over(database, vault=vault).add_endpoint(replace(WIDE, name=name))
@@ -135,7 +135,7 @@ async def test_a_secret_that_no_key_opens_is_a_failure_that_names_whose_it_is(
 async def test_after_a_lost_key_is_given_up_and_the_secret_is_new_all_is_well(
     database_dsn: str, database: Database
 ) -> None:
-    """Also while the overlap runs in which the lost one would sign as well."""
+    """This holds even during the overlap in which the lost secret would still sign."""
     await endpoints(database, OLD, name="ledger")
     await agree_on_keys(database, Vault([LOST, OLD]))
     forlorn = await World.over(database, vault=Vault([LOST, OLD])).add_endpoint(replace(WIDE, name="forlorn"))

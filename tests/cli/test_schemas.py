@@ -1,4 +1,4 @@
-"""Claims about `relay schemas`: what is put comes back, what is wrong is told, and where."""
+"""Tests for `relay schemas` and for how `relay send` reports schema violations."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about where `relay send` gets its payload from."""
+"""Tests for how `relay send` reads its payload."""
 
 from __future__ import annotations
 
@@ -109,7 +109,7 @@ def test_half_a_surrogate_pair_is_sent_and_its_receipt_shown(relay: Service, she
 
 
 def test_half_a_surrogate_pair_in_a_batch_is_sent_and_as_a_name_refused(relay: Service, shell: Shell) -> None:
-    """An event's name has visible ASCII characters only."""
+    """An event ID may contain only visible ASCII characters."""
     payload = b'{"s":"x\\ud83d"}'
     sent = shell.document("send", "--batch", "-", stdin=b'{"type":"half.pair","payload":%b}' % payload)
     assert payload_of(relay, sent["data"][0]) == payload

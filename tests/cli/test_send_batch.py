@@ -1,4 +1,4 @@
-"""Claims about `relay send --batch`: every event of the file, as its bytes, and a truthful end."""
+"""Tests that `relay send --batch` sends every event unchanged and reports the result accurately."""
 
 from __future__ import annotations
 

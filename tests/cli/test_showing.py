@@ -1,4 +1,4 @@
-"""Claims about what a person sees, on terminals of any width: what is there to be copied stays in one piece."""
+"""Tests for terminal output at different widths. Values that users copy are never split across lines."""
 
 from __future__ import annotations
 

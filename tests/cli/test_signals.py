@@ -1,4 +1,4 @@
-"""Claims about the three signals on a terminal."""
+"""Tests for the terminal view of the three health signals."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ EXAMPLE: Any = response_example("read_signals")
 
 
 def looks(*answers: httpx.Response) -> list[Signals]:
-    """As many looks as there are answers to be had."""
+    """Poll once for each scripted response."""
     left = iter(answers)
     with httpx.Client(base_url="http://relay", transport=httpx.MockTransport(lambda _: next(left))) as http:
         return list(islice(follow_signals(Client(http)), len(answers)))
 
 
 def lines(answer: object) -> list[str]:
-    """What a terminal of 80 columns shows of this answer, with single spaces."""
+    """Render this response at 80 columns and collapse the whitespace."""
     (signals,) = looks(httpx.Response(200, json=answer))
     out = StringIO()
     Console(file=out, width=80, color_system=None).print(Group(*signals.shown()))

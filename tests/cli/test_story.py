@@ -1,4 +1,4 @@
-"""Claims about the story of an event as it is drawn: from fixed receipts to lines."""
+"""Tests for rendering a receipt's timeline, using fixed receipts."""
 
 from __future__ import annotations
 
@@ -195,7 +195,7 @@ def test_of_very_many_attempts_the_first_and_the_last_are_told() -> None:
 
 
 def unbroken(shown: list[str]) -> list[str]:
-    """Lines that stand further in belong to the one before them."""
+    """Join each indented continuation line to the line before it."""
     whole: list[str] = []
     for line in shown:
         if line.startswith("    ") and whole:

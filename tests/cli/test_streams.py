@@ -1,4 +1,4 @@
-"""Claims about output: it survives every stream and locale, and never makes a deed look undone."""
+"""Tests that output works with any stream and locale, and that an output error never hides a successful change."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_piped_output_is_json_in_ascii_in_every_locale(lonely: Shell) -> None:
     assert done.returncode == 0, done.stderr
     assert done.stdout.isascii()
     (value,) = [row["value"] for row in json.loads(done.stdout) if row["name"] == "RELAY_DATA_DIR"]
-    # what a locale cannot read, Python keeps as surrogates; JSON carries them
+    # Python decodes bytes that are invalid in the locale as surrogates, and JSON preserves them.
     assert value.encode("utf-8", "surrogateescape").decode() == "/srv/caf\u00e9"
 
 

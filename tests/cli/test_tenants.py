@@ -1,4 +1,4 @@
-"""Claims about `relay tenants` where Relay does one half of what was asked."""
+"""Tests for the output of `relay tenants`, including after a partial failure."""
 
 from __future__ import annotations
 

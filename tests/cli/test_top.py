@@ -1,4 +1,4 @@
-"""Claims about `relay top`: on a terminal, on a pipe, and while a process is away."""
+"""Tests for `relay top` on a terminal, on a pipe, and with an unreachable process."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ LEAVES_THE_SCREEN = b"\x1b[?1049l"
 
 @dataclass
 class Watched:
-    """A `relay top` on a terminal of its own."""
+    """A `relay top` process on its own pseudo-terminal."""
 
     process: subprocess.Popen[bytes]
     ours: int
@@ -35,7 +35,7 @@ class Watched:
     shown: bytes = b""
 
     def shows(self, wanted: bytes) -> bool:
-        """Wait until it has shown this, once more than before."""
+        """Return whether the output contains `expected` before the timeout."""
         deadline = time.monotonic() + START_SECONDS
         while time.monotonic() < deadline:
             if select.select([self.ours], [], [], 0.5)[0]:
@@ -45,7 +45,7 @@ class Watched:
         return False
 
     def ended(self) -> int:
-        """Its exit code, with what it showed at the end read."""
+        """Wait for the process to exit, read its remaining output, and return the exit code."""
         code = self.process.wait(START_SECONDS)
         while select.select([self.ours], [], [], 0)[0]:
             self.shown += os.read(self.ours, 65_536)

@@ -1,4 +1,4 @@
-"""Claims about `relay verify` as a command: what it prints of a Relay that runs, its exit code, what a person sees."""
+"""Tests for the output and exit code of `relay verify`."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ CONTRACT = {"ok", "events", "partitions", "gapless", "hash_mismatches", "unaccou
 
 @pytest.fixture
 def data(relay: Service) -> str:
-    """The data folder of the Relay that runs."""
+    """Return the running Relay's data directory."""
     return str(relay.started["data_dir"])
 
 
 @contextmanager
 def orphan(data: str) -> Iterator[None]:
-    """A receipt of an event that there never was, inside the block."""
+    """Insert a receipt without an event for the duration of the block."""
 
     async def run(sql: str, *arguments: str) -> None:
         dsn = running_dsn(Path(data))
@@ -92,7 +92,7 @@ def test_a_fault_is_1_and_named(shell: Shell, data: str) -> None:
 def test_what_was_found_last_is_a_gauge(shell: Shell, relay: Service, data: str) -> None:
     def gauge() -> float:
         text = httpx.get(relay.started["metrics"][1], trust_env=False, verify=TRUSTING_NOBODY).text
-        return float(re.search(r"^relay_unaccounted_deliveries(?:\{[^}]*\})? (\S+)$", text, re.MULTILINE)[1])  # type: ignore[index]  # it is always exported
+        return float(re.search(r"^relay_unaccounted_deliveries(?:\{[^}]*\})? (\S+)$", text, re.MULTILINE)[1])  # type: ignore[index] # the gauge is always exported
 
     async def shows(number: float) -> None:
         async def ask() -> bool:
