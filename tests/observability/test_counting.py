@@ -1,4 +1,4 @@
-"""Claims about what each happening counts."""
+"""Tests for the metrics that each telemetry event updates."""
 
 from collections.abc import Callable
 from math import inf, isnan, nan
@@ -41,12 +41,11 @@ REPORT = h.QueueMeasured(
 
 
 def metrics_of(process: t.Process, consumers: int = 10) -> Metrics:
-    """Metrics of a process that is alone, on a clock that stands."""
+    """Return single-process metrics with a frozen clock."""
     return Metrics(process, consumers=consumers, clock=lambda: NOW)
 
 
 def _name(value: object) -> str:
-    """What stands for a parameter in a test's id."""
     if isinstance(value, type):
         return value.__name__
     return str(value) if isinstance(value, t.Process) else type(value).__name__

@@ -1,4 +1,4 @@
-"""Claims about the text that Prometheus reads."""
+"""Tests for the Prometheus exposition format."""
 
 import pytest
 from hypothesis import given, settings
@@ -24,7 +24,7 @@ def test_open_metrics_is_given_to_who_asks_for_it(process: t.Process) -> None:
     content_type, text = Metrics(process).exposition("application/openmetrics-text; version=1.0.0,text/plain;q=0.5")
     assert content_type.startswith("application/openmetrics-text; version=1.0.0; charset=utf-8")
     assert text.endswith(b"# EOF\n")
-    read = text_string_to_metric_families(text.decode())  # type: ignore[no-untyped-call]  # the library has no types
+    read = text_string_to_metric_families(text.decode())  # type: ignore[no-untyped-call] # the library has no type annotations
     families = {family.name: family.type for family in read}
     assert families == {metric.name.removesuffix("_total"): metric.kind.value for metric in exported_by(process)}
 

@@ -1,4 +1,4 @@
-"""Claims about several workers behind one port: one truth, whoever is asked and whoever dies."""
+"""Tests for metrics shared by several workers. Every worker serves the same totals, even after others die."""
 
 import signal
 import subprocess
@@ -22,13 +22,13 @@ DISPATCHER = t.Process.DISPATCHER
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    """A folder as a parent prepares it for its workers."""
+    """Prepare a metrics directory as the parent process does."""
     prepare(tmp_path / "metrics")
     return tmp_path / "metrics"
 
 
 def work(folder: Path, slot: int, count: int, end: str, *times: int) -> subprocess.Popen[bytes]:
-    """Start a worker that is a process of its own; with `times`, so many after each other."""
+    """Start a worker process. With `times`, run that many workers in sequence."""
     command = [
         sys.executable,
         "-m",
@@ -43,12 +43,12 @@ def work(folder: Path, slot: int, count: int, end: str, *times: int) -> subproce
 
 
 def read(folder: Path) -> Scrape:
-    """What the parent shows, who holds no slot."""
+    """Scrape the metrics as the parent, which has no slot."""
     return Scrape(expose(DISPATCHER, folder)[1])
 
 
 def opened(folder: Path, *numbers: int, clock: float = 1.0) -> Iterator[Metrics]:
-    """The metrics of workers in these slots, on a clock that stands."""
+    """Open worker metrics in these slots, with a frozen clock."""
     return (Metrics(DISPATCHER, slot=Slot(folder, number), clock=lambda: clock) for number in numbers)
 
 
@@ -70,7 +70,7 @@ def test_its_successor_counts_on_and_has_nothing_in_hand(folder: Path) -> None:
 
 
 def test_what_a_dead_worker_had_in_hand_is_nobodys_once_it_is_buried(folder: Path) -> None:
-    """It held seven requests when it was killed, and its successor is still to come."""
+    """The worker had seven requests in flight when it was killed and has not been replaced yet."""
     assert work(folder, 0, 10, "die").wait(DEADLINE) == -signal.SIGKILL
     assert read(folder).value("relay_in_flight") == 7
     bury(DISPATCHER, Slot(folder, 0))
@@ -101,7 +101,7 @@ def test_who_left_nothing_is_buried_without_a_trace(folder: Path) -> None:
 
 @pytest.mark.slow
 def test_a_hundred_killed_workers_take_no_count_and_leave_no_file(folder: Path) -> None:
-    """Four slots, in each of which twenty-five workers are killed, while somebody looks fifty times and more."""
+    """Kill 25 workers in each of four slots while scraping at least 50 times."""
     parents = [work(folder, slot, 40, "die", 25) for slot in range(4)]
     seen: list[float] = []
     while len(seen) < 50 or any(parent.poll() is None for parent in parents):

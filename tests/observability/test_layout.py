@@ -1,4 +1,4 @@
-"""Claims about the addresses of numbers."""
+"""Tests for the layout of metric values in shared memory."""
 
 import pytest
 
@@ -10,7 +10,7 @@ each_process = pytest.mark.parametrize("process", Process)
 
 
 def taken(layout: Layout) -> list[int]:
-    """Every cell that a series or the report's time takes, once per taking."""
+    """Return the cell of every series and of the report timestamp, including duplicates."""
     cells = [layout.reported_at]
     for metric in exported_by(layout.process):
         fixed = [] if metric.has_consumer else list(closed_series(metric))

@@ -1,4 +1,4 @@
-"""Claims about which lines what happens is worth."""
+"""Tests for the log lines that each telemetry event produces."""
 
 import logging
 from collections.abc import Iterator
@@ -18,24 +18,23 @@ from tests.support.facts import DELIVERY, RECEIPT, attempt
 
 
 class Kept(logging.Handler):
-    """A handler that keeps records."""
+    """A logging handler that stores its records."""
 
     def __init__(self) -> None:
         super().__init__()
         self.records: list[logging.LogRecord] = []
 
     def emit(self, record: logging.LogRecord) -> None:
-        """Keep it."""
         self.records.append(record)
 
     def told(self) -> list[tuple[str, str]]:
-        """The level and the name of each record."""
+        """Return the level and event name of each record."""
         return [(record.levelname, record.getMessage()) for record in self.records]
 
 
 @pytest.fixture
 def logger() -> Iterator[logging.Logger]:
-    """Make a logger at the default level that passes nothing on."""
+    """Provide an INFO logger that does not propagate."""
     logger = logging.getLogger("relay.tests.lines")
     logger.propagate = False
     logger.setLevel(logging.INFO)
@@ -45,7 +44,7 @@ def logger() -> Iterator[logging.Logger]:
 
 @pytest.fixture
 def kept(logger: logging.Logger) -> Kept:
-    """Keep what the logger writes."""
+    """Record the logger's output."""
     handler = Kept()
     logger.addHandler(handler)
     return handler
@@ -216,7 +215,7 @@ def test_a_crash_comes_with_its_traceback(logger: logging.Logger, kept: Kept) ->
 
 
 class Clock:
-    """A clock that moves when it is told."""
+    """A clock that the test advances manually."""
 
     def __init__(self) -> None:
         self.now = 1000.0
@@ -226,7 +225,7 @@ class Clock:
 
 
 def held_up(loop: t.Loop = t.Loop.RECORDER) -> t.LoopHeldUp:
-    """Tell of a database that is away."""
+    """Return the event for a loop that is blocked by a database outage."""
     return t.LoopHeldUp(loop, "the database did not answer: ConnectionRefusedError", 5.0)
 
 
@@ -263,7 +262,7 @@ def test_a_loop_that_goes_on_again_says_so_once(logger: logging.Logger, kept: Ke
 
 
 def test_a_loop_of_which_a_part_is_still_held_up_does_not_go_on_yet(logger: logging.Logger, kept: Kept) -> None:
-    """The pruner's names go each minute, whatever holds up old events."""
+    """The pruner deletes idempotency keys every minute, even while pruning old events is blocked."""
     clock = Clock()
     listener = log_listener(logger, clock=clock)
     for _ in range(3):

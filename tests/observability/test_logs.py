@@ -1,4 +1,4 @@
-"""Claims about how log lines look and where they come from."""
+"""Tests for log formatting and for capturing logs from other sources."""
 
 import asyncio
 import io
@@ -25,10 +25,9 @@ WITHIN = 60.0
 
 
 class Terminal(io.StringIO):
-    """A stream that a person looks at."""
+    """A stream that claims to be a terminal."""
 
     def isatty(self) -> bool:
-        """Say that it is one."""
         return True
 
 
@@ -48,12 +47,12 @@ def _logging_as_it_was() -> Iterator[None]:
 
 @pytest.fixture
 def stream() -> io.StringIO:
-    """Stand for a pipe to a collector."""
+    """Provide a stream that is not a terminal."""
     return io.StringIO()
 
 
 def lines(stream: io.StringIO) -> list[dict[str, Any]]:
-    """The lines of a JSON stream."""
+    """Parse the stream as JSON lines."""
     return [json.loads(line) for line in stream.getvalue().splitlines()]
 
 
@@ -124,7 +123,7 @@ def test_setting_up_twice_writes_every_line_once(stream: io.StringIO) -> None:
 
 
 def test_a_server_and_the_loop_write_the_same_way(stream: io.StringIO) -> None:
-    uvicorn.Config(app=lambda: None)  # sets up uvicorn's own handlers
+    uvicorn.Config(app=lambda: None)  # This installs uvicorn's own handlers.
     formatting.configure(None, LogLevel.INFO, stream)
     logging.getLogger("uvicorn.error").info("Started server process [%d]", 7)
     logging.getLogger("asyncio").error("Task exception was never retrieved")
@@ -160,7 +159,7 @@ def test_a_warning_of_the_language_is_a_line(stream: io.StringIO) -> None:
 
 
 HOSTILE = "x\ny=\u2028 z\x1b[1m \u202emoc.live\u202c \u2066a\u2069 \x9b2J \x07\x08\x7f\r\t\u200b\ufeff\x00 \udc80 end"
-"""Line ends, a terminal's commands, signs that turn the direction of writing, a bell, half a character."""
+"""Line breaks, terminal escapes, bidirectional overrides, a bell and a lone surrogate."""
 
 
 @pytest.mark.parametrize("log_format", LogFormat)
@@ -235,7 +234,7 @@ def test_a_record_that_cannot_be_formatted_costs_its_line_and_tells_nothing_of_i
 
 
 def test_a_thread_that_makes_a_line_keeps_no_other_from_writing_one() -> None:
-    # the writer's thread is one too: a destructor that fails on it may have something to tell while it holds its lock
+    # This also protects the writer thread, where a failing destructor may log while the writer's lock is held.
     out, into = os.pipe()
     told, asked = threading.Event(), threading.Event()
 

@@ -1,4 +1,4 @@
-"""Claims about the table of metrics: the names that dashboards and alerts rely on, and the rules they follow."""
+"""Tests for the metric names that dashboards and alerts rely on, and for their naming rules."""
 
 import pytest
 
@@ -59,7 +59,7 @@ BOTH = {
 
 
 def signature(metric: Metric) -> str:
-    """The name with its label names, as alert rules use them."""
+    """Return the metric's name with its label names, as in `dlq_depth{consumer}`."""
     return metric.name + ("{" + ",".join(label.name for label in metric.labels) + "}" if metric.labels else "")
 
 

@@ -1,4 +1,4 @@
-"""Claims about credentials in text that others wrote."""
+"""Tests for redacting credentials in third-party text."""
 
 import pytest
 from hypothesis import given

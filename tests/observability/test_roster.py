@@ -1,4 +1,4 @@
-"""Claims about the numbering of consumers."""
+"""Tests for assigning indexes to `consumer` label values."""
 
 import json
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Claims about spans: what a collector gets, by the conventions, and that one that is away costs nothing else."""
+"""Tests that spans follow the OpenTelemetry conventions and that a collector outage only drops spans."""
 
 import itertools
 import subprocess
@@ -38,7 +38,7 @@ def collector() -> Iterator[Collector]:
 
 
 def sent(collector: Collector, *happenings: t.Happening) -> list[Span]:
-    """What a collector gets of this."""
+    """Emit these telemetry events and return the spans that the collector receives."""
     spans = spans_to(collector.url)
     for happening in happenings:
         spans(happening)
@@ -278,7 +278,7 @@ def test_the_end_does_not_wait_for_a_collector_that_says_nothing() -> None:
 
 
 class Slow:
-    """A way that loses everything, once it is let."""
+    """An exporter that blocks until it is released and then drops every span."""
 
     def __init__(self) -> None:
         self.asked, self.let = threading.Event(), threading.Event()
@@ -286,7 +286,6 @@ class Slow:
         self.returned = False
 
     def send(self, seen: Sequence[Seen]) -> int:
-        """Wait, and lose what came."""
         self.by = threading.current_thread()
         self.asked.set()
         self.let.wait(WITHIN)
@@ -294,7 +293,7 @@ class Slow:
         return len(seen) * SPANS_EACH
 
     def stop(self) -> None:
-        """Stop nothing."""
+        """Do nothing, so that `send` stays blocked."""
 
 
 def test_what_the_end_gave_up_is_counted_once_though_its_sending_ends_later() -> None:

@@ -1,4 +1,4 @@
-"""Claims about how lines reach a stream that somebody reads, or does not."""
+"""Tests for the non-blocking log writer."""
 
 import os
 import re
@@ -18,7 +18,7 @@ def gap(count: int) -> bytes:
 
 
 class Pipe:
-    """A pipe with a writer; `read` takes what has come so far."""
+    """A pipe with a `LineWriter` on its write end."""
 
     def __init__(self) -> None:
         self.out, self.into = os.pipe()
@@ -26,7 +26,7 @@ class Pipe:
         self.ended = False
 
     def read_all(self) -> bytes:
-        """Read until the writer has ended and nothing is left."""
+        """Close the writer and return everything left in the pipe."""
         if self.ended:
             return b""
         self.ended = True
@@ -40,13 +40,13 @@ class Pipe:
         return b"".join(parts)
 
     def leave(self) -> None:
-        """Read no more, ever: the number of this end becomes that of an empty file."""
+        """Close the read end but keep its descriptor number in use."""
         nothing = os.open(os.devnull, os.O_RDONLY)
         os.dup2(nothing, self.out)
         os.close(nothing)
 
     def read_into_nothing(self, count: int) -> None:
-        """Read so many bytes."""
+        """Read and discard `count` bytes."""
         while count > 0:
             count -= len(os.read(self.out, count))
 
@@ -59,7 +59,7 @@ class Pipe:
 def pipe() -> Iterator[Pipe]:
     made = Pipe()
     yield made
-    # the thread must have ended before the numbers of the descriptors are given to others
+    # The writer thread must exit before its descriptor numbers are reused.
     made.read_all()
 
 
@@ -120,7 +120,7 @@ def test_a_pipe_whose_reader_has_left_costs_lines_and_nothing_else(pipe: Pipe) -
     assert pipe.writer.flush(WITHIN)
     pipe.writer.write(b"three\n")
     assert pipe.writer.flush(WITHIN)
-    # the last is the line that should have told of the first two
+    # The third may be the notice about the first two.
     assert pipe.writer.dropped >= 3
 
 

@@ -1,7 +1,7 @@
-"""A worker process of its own, for the tests that kill one: counts into a slot, then does as it is told.
+"""A worker process for tests that kill one. It counts into a metrics slot and then exits.
 
-Arguments: folder, slot, how many leases to count as reaped, and ``die`` or ``leave``; with a number as a fifth, that
-many workers come after each other, and this process is their parent.
+Arguments: the metrics directory, the slot, the number of reaped leases to count, and ``die`` or ``leave``. An optional
+fifth argument makes this process fork that many workers in sequence.
 """
 
 import os
@@ -15,7 +15,7 @@ from relay.observability.metrics import Metrics, Slot
 
 
 def main(folder: str, slot: str, count: str, end: str, times: str = "") -> None:
-    """Be a worker, or the parent of many."""
+    """Run one worker, or fork `times` workers in sequence."""
     if not times:
         work(folder, slot, count, end)
         return
@@ -28,7 +28,7 @@ def main(folder: str, slot: str, count: str, end: str, times: str = "") -> None:
 
 
 def work(folder: str, slot: str, count: str, end: str) -> None:
-    """Count one by one, with a consumer of each worker's own and one that all share."""
+    """Count one event at a time, for both a per-worker consumer and a shared one."""
     metrics = Metrics(Process.DISPATCHER, slot=Slot(Path(folder), int(slot)))
     metrics.listener(InFlightChanged(7))
     for _ in range(int(count)):
