@@ -1,4 +1,4 @@
-# Every target needs only Python 3.11+ (with venv) and the package registry; `make` alone lists them.
+# The targets need only Python 3.11+ with venv, and a package registry. `make` lists them.
 
 VENV := .venv
 BIN := $(VENV)/bin
@@ -6,18 +6,18 @@ LOCK_VENV := .venv-lock
 HA_VENV := .venv-ha
 PIP_TOOLS := pip-tools==7.6.2
 
-# The first of these that is new enough and can make a virtual environment is used; `make setup PYTHON=...` names another.
+# The first suitable Python in this list is used. Choose another with `make setup PYTHON=...`.
 PYTHON ?=
 PYTHONS := $(or $(PYTHON),python3.13 python3.12 python3.11 python3)
 define make_venv
 @for python in $(PYTHONS); do \
 	if $$python -c 'import ensurepip, sys, venv; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1; then \
-		echo "$$($$python --version) makes $(1)"; \
+		echo "Creating $(1) with $$($$python --version)"; \
 		exec $$python -m venv --clear $(1); \
 	fi; \
 done; \
-echo "No Python 3.11 or newer with venv among: $(PYTHONS)." >&2; \
-echo "Install one (Debian, Ubuntu: apt-get install python3 python3-venv) or name it: make setup PYTHON=/path/to/python3" >&2; \
+echo "Relay needs Python 3.11 or newer with venv. Tried: $(PYTHONS)." >&2; \
+echo "Install one (Debian, Ubuntu: apt-get install python3 python3-venv) or give its path: make setup PYTHON=/path/to/python3" >&2; \
 exit 1
 endef
 PIP_INSTALL := -m pip --disable-pip-version-check install
@@ -34,7 +34,7 @@ PYTEST := $(BIN)/python -m pytest -n auto --dist worksteal
 .DELETE_ON_ERROR:
 
 .PHONY: help
-help:  ## list the targets
+help:  ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' Makefile
 
 .PHONY: setup
@@ -94,43 +94,43 @@ record-release: $(DEV)  ## Record this version's interface and a sample database
 	@$(BIN)/python -m scripts.record_release
 
 .PHONY: failover
-failover: setup  ## lose twenty primaries under load, and nothing that was accepted
+failover: setup  ## Lose twenty primaries under load and check that no accepted event is lost
 	@RELAY_FAILOVER_ROUNDS=20 $(BIN)/python -m pytest -q --timeout 1800 tests/system/test_quorum_machines_lost.py
 
 .PHONY: fleet
-fleet: setup  ## start, stop, kill and halt processes of a fleet at random for some minutes; RELAY_FLEET_SEED repeats one
+fleet: setup  ## Start, stop, kill and freeze processes at random; RELAY_FLEET_SEED repeats a run
 	@RELAY_FLEET_ROUNDS=60 RELAY_FLEET_SEED=$${RELAY_FLEET_SEED:-$$(date +%s)} \
 		$(BIN)/python -m pytest -q -s --timeout 1800 tests/system/test_fleet.py
 
-# Patroni stays out of the locked environment of Relay, and has a lock of its own.
+# Patroni has its own environment and lock, so that its dependencies do not constrain Relay's.
 $(HA_VENV)/.installed: ops/patroni/requirements.lock
 	$(call make_venv,$(HA_VENV))
 	$(HA_VENV)/bin/python $(PIP_INSTALL) --quiet --require-hashes --no-deps -r ops/patroni/requirements.lock
 	@touch $@
 
 .PHONY: test-ha
-test-ha: setup test-tools .tools/etcd $(HA_VENV)/.installed  ## kill ten leaders under Patroni and load; RELAY_HA_KILLS=2 is a shorter run
+test-ha: setup test-tools .tools/etcd $(HA_VENV)/.installed  ## Kill ten Patroni leaders under load; RELAY_HA_KILLS=2 is shorter
 	@RELAY_TEST_HA=1 $(BIN)/python -m pytest -q -s --timeout 3600 tests/system/test_patroni.py tests/system/test_pgbouncer.py
 
 .PHONY: domain-coverage
-domain-coverage: $(DEV)  ## the domain's own tests must take each of its branches
+domain-coverage: $(DEV)  ## Run tests/domain and require 100% branch coverage of relay.domain
 	@$(BIN)/coverage run -m pytest -q tests/domain
 	@$(BIN)/coverage report
 
 .PHONY: check
-check: lint format-check types contracts  ## format, lint, types and contracts, changing nothing
+check: lint format-check types contracts  ## Check formatting, lint, types and import contracts
 
 .PHONY: format
-format: $(DEV)  ## put the source into its one format, and mend what can be mended by itself
+format: $(DEV)  ## Format the code and apply ruff's automatic fixes
 	@$(BIN)/ruff check --fix-only --quiet .
 	@$(BIN)/ruff format .
 
 .PHONY: format-check
-format-check: $(DEV)  ## fail if `make format` would change anything
+format-check: $(DEV)  ## Fail if `make format` would change anything
 	@$(BIN)/ruff format --check .
 
 .PHONY: lint
-lint: $(DEV)  ## ruff
+lint: $(DEV)  ## Lint all code with ruff
 	@$(BIN)/ruff check .
 
 .PHONY: types
@@ -138,86 +138,94 @@ types: $(DEV)  ## Type-check src with mypy
 	@$(BIN)/mypy
 
 .PHONY: contracts
-contracts: $(DEV)  ## import-linter: which room may import which
+contracts: $(DEV)  ## Check which package may import which
 	@$(BIN)/lint-imports --no-logo
 
 .PHONY: schema
-schema: setup  ## write src/relay/store/schema.sql anew from the migrations
+schema: setup  ## Regenerate src/relay/store/schema.sql from the migrations
 	@$(BIN)/python -m scripts.dump_schema
 
 .PHONY: soak
-soak: setup  ## many processes append, claim and record for a minute; a test does the same for a few seconds
+soak: setup  ## Append, claim and record from many processes for a minute
 	@RELAY_TEST_SOAK_SECONDS=60 $(BIN)/python -m pytest -q -s tests/store/test_soak.py
 
 .PHONY: bench
-bench: setup  ## drain a backlog and keep up with posts, beside two floors: rates, times, and what each delivery costs
+bench: setup  ## Measure throughput, latency and CPU per delivery
 	$(BIN)/relay loadtest bench
 
 .PHONY: bench-check
-bench-check: setup  ## fail if Relay takes more of its floors, of the log or of commits than the recorded baseline: three runs
+bench-check: setup  ## Fail if performance is worse than the recorded baseline
 	@$(BIN)/python -m benchmarks.guard
 
 .PHONY: bench-baseline
-bench-baseline: setup  ## record what bench-check compares with, on an idle machine
+bench-baseline: setup  ## Record the baseline for bench-check (needs an idle machine)
 	@$(BIN)/python -m benchmarks.guard --write
 
 .PHONY: bench-quorum
-bench-quorum: setup  ## time until the 202 with two of three servers, beside one server's and the bare wait
+bench-quorum: setup  ## Measure the latency that a quorum adds to a 202
 	$(BIN)/relay loadtest quorum
 
 .PHONY: bench-fairness
-bench-fairness: setup  ## healthy endpoints alone, beside one that hangs with 10,000 owed, and beside a hundred dead ones
+bench-fairness: setup  ## Measure how hanging and dead endpoints affect healthy ones
 	$(BIN)/relay loadtest fairness
 
 .PHONY: bench-fan-out
-bench-fan-out: setup  ## acks of 1,000 endpoints that share a receipt, recorded by four processes, beside receipts of their own
+bench-fan-out: setup  ## Measure the cost of 1,000 endpoints that share a receipt
 	$(BIN)/relay loadtest fan-out
 
 .PHONY: bench-horizon
-bench-horizon: setup  ## drain a backlog before, beside and after a transaction that keeps an old snapshot for minutes
+bench-horizon: setup  ## Measure throughput while another transaction holds an old snapshot
 	@$(BIN)/python -m benchmarks.horizon
 
 .PHONY: bench-flat
-bench-flat: setup  ## what a delivery costs with much due, much behind, many endpoints, large payloads, TLS; ONLY=tls for one
+bench-flat: setup  ## Check that the cost per delivery stays flat at scale; ONLY=tls runs one case
 	@$(BIN)/python -m benchmarks.flat $(foreach name,$(ONLY),--only $(name))
 
 .PHONY: bench-console
-bench-console: setup test-tools  ## what a page of the console takes with 1,000,000 deliveries stored, and what ten live pages cost the gateway
+bench-console: setup test-tools  ## Measure console pages with 1,000,000 stored deliveries
 	@$(BIN)/python -m benchmarks.console
 
 .PHONY: bench-retention
-bench-retention: setup  ## ingest while days with a million attempts are dropped and a day of events is pruned
+bench-retention: setup  ## Measure ingest while retention deletes old data
 	@$(BIN)/python -m benchmarks.retention
 
 .PHONY: bench-claims
-bench-claims: setup  ## what a claim costs per row: a small queue beside 1,000,000 rows, half of them in a closed lane
+bench-claims: setup  ## Measure the cost of a claim in a queue of 1,000,000 rows
 	@$(BIN)/python -m benchmarks.claim_costs
 
 .PHONY: bench-scale
-bench-scale: setup  ## what an event costs the server, and what a gateway, a dispatcher and the server do among 1,000,000 endpoints
+bench-scale: setup  ## Measure the cost per event, and each process with 1,000,000 endpoints
 	@$(BIN)/python -m benchmarks.flow
 	@$(BIN)/python -m benchmarks.heads
 	@$(BIN)/python -m benchmarks.scale
 
+.PHONY: bench-idle
+bench-idle: setup  ## Measure the CPU time and queries of an idle installation
+	@$(BIN)/python -m benchmarks.idle
+
+.PHONY: bench-blocked
+bench-blocked: setup  ## Measure ingest latency while a long transaction blocks maintenance
+	@$(BIN)/python -m benchmarks.blocked_maintenance
+
 .PHONY: screenshots
-screenshots: setup test-tools  ## take docs/images anew: the console's pages in Chromium, on a Relay with real deliveries
+screenshots: setup test-tools  ## Regenerate the console screenshots in docs/images
 	@$(BIN)/python -m scripts.screenshots
 
 .PHONY: load-test
-load-test: setup  ## measure one configuration after the other on a quiet machine, and write docs/load-test.md anew
+load-test: setup  ## Measure a range of configurations and update the results in the docs
 	$(BIN)/relay loadtest sweep --output docs/load-test/sweep.json --force --page docs/load-test.md
 
 .PHONY: simulate-claims
-simulate-claims: setup  ## how many dispatchers one database feeds: a model with a seed, a table in seconds
+simulate-claims: setup  ## Simulate how many dispatchers one database can feed
 	@$(BIN)/python -m benchmarks.claim_simulation
 
-# The tool that locks stays out of the locked environment. Comments and options that name a registry are left out, so the
-# lock works with whichever one pip is set up for. The two locks agree: the second is resolved under the first.
+# pip-compile has its own environment. The locks name no registry, so they work with any pip configuration. The
+# development lock is constrained by the runtime lock, so their versions agree.
 LOCK := CUSTOM_COMPILE_COMMAND="make lock" $(LOCK_VENV)/bin/pip-compile --quiet --generate-hashes --allow-unsafe \
 	--strip-extras --no-emit-index-url --no-emit-trusted-host --no-emit-find-links --no-emit-options
 
 .PHONY: lock
-lock: $(LOCK_VENV)/bin/pip-compile  ## resolve what is asked for anew into the locks (UPGRADE=--upgrade takes newer versions)
+lock: $(LOCK_VENV)/bin/pip-compile  ## Regenerate the lock files; UPGRADE=--upgrade takes newer versions
 	$(LOCK) $(UPGRADE) --output-file requirements.lock pyproject.toml
 	$(LOCK) $(UPGRADE) --extra dev --constraint requirements.lock --output-file requirements-dev.lock pyproject.toml
 	$(LOCK) $(UPGRADE) --output-file ops/patroni/requirements.lock ops/patroni/requirements.in
@@ -227,7 +235,7 @@ $(LOCK_VENV)/bin/pip-compile:
 	$(LOCK_VENV)/bin/python $(PIP_INSTALL) --quiet $(PIP_TOOLS)
 
 .PHONY: clean
-clean:  ## remove what these targets made, but no data
+clean:  ## Remove build output and tools, but no data
 	rm -rf $(VENV) $(LOCK_VENV) $(HA_VENV) .tools build dist src/*.egg-info .mypy_cache .ruff_cache .pytest_cache .import_linter_cache \
 		.hypothesis .coverage htmlcov
 	find src tests benchmarks scripts -name __pycache__ -type d -prune -exec rm -rf {} +
