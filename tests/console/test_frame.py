@@ -123,9 +123,11 @@ async def test_the_root_leads_a_browser_to_the_console_and_nobody_else(browser: 
     assert (await browser.get("/")).location == "/console/"
 
 
-@pytest.mark.parametrize("path", ["/console/receipts/", "/console/endpoints/", "/console/events?event_id="])
-async def test_what_is_too_long_for_a_url_of_the_api_is_the_callers_fault(browser: Browser, path: str) -> None:
-    assert (await browser.get(path + "x" * 70_000)).status == 400
+@pytest.mark.parametrize(
+    ("path", "status"), [("/console/receipts/", 404), ("/console/endpoints/", 404), ("/console/events?event_id=", 400)]
+)
+async def test_overlong_id_is_a_client_error(browser: Browser, path: str, status: int) -> None:
+    assert (await browser.get(path + "x" * 70_000)).status == status
 
 
 @pytest.mark.parametrize("path", ["/console/overview/live", "/console/tail/live"])

@@ -457,7 +457,7 @@ def sight(*, standby_names: str = "", standbys: int = 0, fsync: str = "on") -> S
 def test_what_one_machine_promises_is_said() -> None:
     durability = durability_of(sight(), 1)
     assert durability.shortcoming is None
-    assert durability.promise != durability_of(sight(), 2).promise
+    assert durability.guarantee != durability_of(sight(), 2).guarantee
 
 
 def test_a_server_that_forgets_is_told_of() -> None:
@@ -466,7 +466,7 @@ def test_a_server_that_forgets_is_told_of() -> None:
 
 def test_a_quorum_that_is_there_is_said() -> None:
     durability = durability_of(sight(standby_names="ANY 1 (r2, r3)", standbys=1), 2)
-    assert ("2" in durability.promise, durability.shortcoming) == (True, None)
+    assert ("2" in durability.guarantee, durability.shortcoming) == (True, None)
 
 
 @pytest.mark.parametrize("seen", [sight(), sight(standby_names="ANY 1 (r2, r3)")])
@@ -477,7 +477,7 @@ def test_a_quorum_that_is_missing_is_told_of(seen: Sight) -> None:
 async def test_the_page_tells_what_is_in_force_and_how_relay_is(browser: Browser) -> None:
     page = await browser.get(SETTINGS)
     assert page.values("data-durability") == ["1/1"]
-    for shown in (durability_of(sight(), 1).promise, "database", "journal", "1.2.3"):
+    for shown in (durability_of(sight(), 1).guarantee, "database", "journal", "1.2.3"):
         assert shown in page.text
 
 
