@@ -1,4 +1,4 @@
-"""Claims about re-drives and discards by the page: each is done once, of what was dead at first, and can stop."""
+"""Test bulk re-drives and discards. Steps are idempotent, cover only existing dead letters, and can be stopped."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def progress(page: Page) -> tuple[str, int]:
 
 
 def form(page: Page) -> dict[str, str]:
-    """The fields of the form that goes on, as a browser would send them."""
+    """Return the fields of the form for the next step, as a browser would submit them."""
     found = _FORM.search(page.markup)
     assert found, page.text
     return {name: unescape(value) for name, value in _FIELD.findall(found[0]) if name != "csrf"}
@@ -55,7 +55,7 @@ async def ask(browser: Browser, path: str = REDRIVE, **fields: str) -> Page:
 
 
 async def dead(world: ConsoleWorld, count: int, *names: str) -> None:
-    """So many dead letters of each of these consumers."""
+    """Create an endpoint for each name, with `count` dead letters each."""
     for name in names or ("ledger",):
         await world.relay.create(name=name)
     await world.relay.post_batch(count)
@@ -72,7 +72,7 @@ async def generations(world: ConsoleWorld) -> set[int]:
 
 
 async def finish(browser: Browser, page: Page, path: str = REDRIVE) -> Page:
-    """Go on as long as the page offers it."""
+    """Submit steps until none is left."""
     steps = 0
     while goes_on(page):
         page = await browser.post(path, form(page))
@@ -151,7 +151,7 @@ async def test_one_step_is_enough_for_few_and_says_what_was_done(world: ConsoleW
 async def test_many_are_redriven_in_steps_each_once_whatever_is_sent_twice(
     world: ConsoleWorld, browser: Browser
 ) -> None:
-    """Every form is sent twice, one of them again much later; in the middle somebody stops and goes on."""
+    """Every form is submitted twice, and the first again much later. The user stops and resumes halfway."""
     await dead(world, 25)
     first = form(await ask(browser))
     page = await browser.post(REDRIVE, first)
@@ -330,7 +330,7 @@ async def test_a_good_end_is_kept(browser: Browser, until: str) -> None:
 
 
 async def test_htmx_is_shown_a_fault_as_a_success(world: ConsoleWorld, browser: Browser) -> None:
-    """It would leave the page as it is otherwise, as if the change went on."""
+    """htmx ignores error responses, so the operation would otherwise appear to be still running."""
     await dead(world, 1)
     fields = {**form(await ask(browser)), "cursor": "nonsense"}
     browser.headers.append(("HX-Request", "true"))

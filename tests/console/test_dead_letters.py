@@ -1,4 +1,4 @@
-"""Claims about the page of dead letters: groups that are right, every filter, both ways, and nothing but text."""
+"""Test the dead letters page: grouping, filters, pagination and escaping."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _TAG = re.compile(r"<[^>]*>")
 
 
 async def kill(world: ConsoleWorld, reason: str = "exhausted", *, of: str | None = None) -> None:
-    """Let what is owed die."""
+    """Move pending deliveries to the dead-letter queue."""
     await world.relay.sql(KILL, reason, of)
 
 
@@ -33,7 +33,7 @@ async def ask(browser: Browser, **fields: str) -> Page:
 
 
 def groups(page: Page) -> list[str]:
-    """The rows of the groups, as one reads them."""
+    """Return the text of each group's row."""
     return [" ".join(unescape(_TAG.sub(" ", row)).split()) for row in _ROW.findall(page.markup)]
 
 
@@ -75,7 +75,7 @@ async def test_of_very_many_the_page_says_that_there_are_more(world: ConsoleWorl
 
 
 async def test_a_name_that_was_used_again_is_one_group(world: ConsoleWorld, browser: Browser) -> None:
-    """It is one filter, so what it counts is what it leads to."""
+    """The filter is by name, so the group's count must match the list that it links to."""
     for _ in range(2):
         endpoint = await world.relay.create(name="ledger")
         await world.relay.post_batch(1)
@@ -170,7 +170,7 @@ async def test_another_tenants_are_not_there(world: ConsoleWorld, browser: Brows
 
 
 async def test_what_others_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
-    """Cross-site scripting on the list: the receiver's reason phrase is the last error."""
+    """The last error can contain the receiver's reason phrase."""
     await world.relay.create(name="ledger")
     await world.relay.post_event("invoice.paid")
     await kill(world)

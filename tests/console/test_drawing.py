@@ -1,4 +1,4 @@
-"""Claims about the geometry of an event's line, whatever happened to the event."""
+"""Test the geometry of the receipt diagram for arbitrary event histories."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ seconds = st.floats(-5.0, 400_000.0, allow_nan=False)
 
 @st.composite
 def attempts(drawn: st.DrawFn) -> list[dict[str, Any]]:
-    """Attempts and waits behind gates, in any number, at any time, as long as anything."""
+    """Generate attempts and deferrals with arbitrary times and durations."""
     made = []
     for number, when in enumerate(sorted(drawn(st.lists(seconds, max_size=10))), 1):
         kind = drawn(st.sampled_from(["retryable", "success", "permanent", "wait"]))
@@ -44,7 +44,7 @@ def attempts(drawn: st.DrawFn) -> list[dict[str, Any]]:
 
 @st.composite
 def pictures(drawn: st.DrawFn) -> Drawing:
-    """The picture of a receipt in any state."""
+    """Generate the diagram of a receipt in an arbitrary state."""
     now = drawn(seconds)
     deliveries, tried = [], {}
     moments = [moment("B3", what, drawn(st.floats(7.0, 4e8)), "c0") for what in drawn(st.lists(_WHATS, max_size=12))]

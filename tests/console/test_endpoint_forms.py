@@ -96,7 +96,7 @@ async def test_what_the_form_says_of_empty_fields_is_what_comes_of_them(world: C
     await browser.post(NEW, {"name": "chat", "url": "telegram://-1001", "secret": f"1:{'a' * 35}"})
     chat = (await world.relay.get("/v1/endpoints")).json()["data"][0]
     assert (chat["rate_per_second"], chat["burst"], chat["max_in_flight"], chat["signature"]) == (2.0, 3, 1, "none")
-    for field, defaults in {"rate_per_second": ["10", "2"], "burst": ["20", "3"], "max_in_flight": ["1"]}.items():
+    for field, defaults in {"rate_per_second": ["10", "2"], "burst": ["20", "3"], "max_in_flight": ["32", "1"]}.items():
         (hint,) = form.texts(f'id="{field}-hint"')
         assert re.findall(r"\d+", hint) == defaults
 

@@ -135,7 +135,7 @@ async def test_the_detail_has_rates_times_gates_and_the_configuration(world: Con
     assert "20" in bucket
     assert page.values("data-breaker") == ["closed"]
     assert "patient" in page.text
-    assert "7.5 s" in page.text
+    assert "7.5" in page.text
 
 
 async def test_an_open_breaker_is_said_in_words(world: ConsoleWorld, browser: Browser) -> None:

@@ -1,6 +1,6 @@
-"""The console over the API, a gateway and a real database, and a browser's memory of cookies and form tokens.
+"""An in-process console with the API, a gateway and a real database, and a minimal browser for it.
 
-Owns the wiring that the composition root does in the product. `Browser` runs no script: what it can do, everybody can.
+`Browser` keeps cookies and CSRF tokens but runs no JavaScript, so anything that it can do works without scripts.
 """
 
 from __future__ import annotations
@@ -68,23 +68,21 @@ def values_of(markup: str, attribute: str) -> list[str]:
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """An answer, as a browser has it."""
+    """A response from the console, with helpers to inspect its HTML."""
 
     reply: Reply
 
     @property
     def status(self) -> int:
-        """Its status."""
         return self.reply.status
 
     @property
     def markup(self) -> str:
-        """Its source."""
         return self.reply.body.decode()
 
     @property
     def text(self) -> str:
-        """What one reads: without tags, with single spaces."""
+        """The page's text, without tags and with whitespace collapsed."""
         return text_of(self.markup)
 
     def values(self, attribute: str) -> list[str]:
@@ -114,12 +112,12 @@ class Page:
 
     @property
     def location(self) -> str:
-        """Where it leads on."""
+        """The target of the redirect."""
         return self.reply.headers["location"]
 
     @property
     def csrf(self) -> str:
-        """The token of its forms; fails if it has none."""
+        """The CSRF token of the page's forms. Fails if there is none."""
         found = _TOKEN.search(self.markup)
         assert found, self.markup
         return found[1]
@@ -127,7 +125,7 @@ class Page:
 
 @dataclass(slots=True)
 class Browser:
-    """Keeps the cookie and the token of the forms that it saw last."""
+    """A client that keeps the session cookie and the most recent CSRF token."""
 
     app: ASGIApp
     host: str = HOST
@@ -136,16 +134,16 @@ class Browser:
     headers: list[tuple[str, str]] = field(default_factory=list)
 
     async def get(self, path: str) -> Page:
-        """Open a page, without going on where it leads to."""
+        """Request a page without following redirects."""
         return self._saw(await call(self.app, "GET", path, headers=self._shown()))
 
     async def post(self, path: str, fields: Mapping[str, str] | None = None, *, csrf: str | None = None) -> Page:
-        """Send a form with the token that this browser has, or another one."""
+        """Submit a form, by default with the browser's current CSRF token."""
         body = urlencode({"csrf": self.csrf if csrf is None else csrf, **(fields or {})}).encode()
         return self._saw(await call(self.app, "POST", path, headers=[*self._shown(), FORM], body=body))
 
     async def sign_in(self, key: str) -> Page:
-        """Sign in as a person does: open the form, fill it in, send it."""
+        """Open the sign-in form and submit it with the key."""
         await self.get("/console/sign-in")
         page = await self.post("/console/sign-in", {"key": key, "next": "/console/"})
         await self.get("/console/")
@@ -168,7 +166,7 @@ class Browser:
 
 @dataclass(frozen=True, slots=True)
 class ConsoleWorld:
-    """`relay` is everything behind the console; `app` serves that and the console, as a gateway does."""
+    """A console under test. `relay` is its backend, and `app` serves both, as a gateway does."""
 
     relay: World
     app: ASGIApp
@@ -176,7 +174,7 @@ class ConsoleWorld:
     @classmethod
     @asynccontextmanager
     async def over(cls, dsn: str) -> AsyncIterator[ConsoleWorld]:
-        """A process over that database."""
+        """Start a console and its backend on the database."""
         async with World.over(dsn) as relay:
             yield cls.beside(relay)
 
@@ -184,7 +182,7 @@ class ConsoleWorld:
     def beside(
         cls, relay: World, ambient: Ambient | None = None, *, bulk: BulkLimits | None = None, tail: Tail | None = None
     ) -> ConsoleWorld:
-        """A console with these clocks in front of that."""
+        """Create a console in front of an existing backend."""
         console = create_console(
             ConsoleDeps(
                 services=relay.api.state.deps,
@@ -202,5 +200,5 @@ class ConsoleWorld:
         return cls(relay, beneath("/console", console, relay.app))
 
     def browser(self) -> Browser:
-        """A browser that was never here."""
+        """Return a browser without cookies."""
         return Browser(self.app)

@@ -1,4 +1,4 @@
-"""What the tests in a real browser share: the browser, a real Relay with something to see, and who looks at it."""
+"""Fixtures for the browser tests: a browser, a running Relay with sample data, and a visitor."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from tests.support.verified import assert_right
 PATIENT = {"RELAY_READ_TIMEOUT_SECS": "30", "RELAY_TOTAL_TIMEOUT_SECS": "30", "RELAY_LEASE_SECS": "40"}
 """Settings that keep a slow receiver on a busy machine from counting as a failed one."""
 
-# a claim about a page waits as long as an action does; Playwright's own five seconds would let a busy machine decide
+# Give assertions the same timeout as actions. Playwright's default of five seconds is flaky on a busy machine.
 expect.set_options(timeout=ANSWER_MS)
 
 
@@ -36,13 +36,13 @@ def pytest_itemcollected(item):
 
 @pytest.fixture(scope="session")
 def browser_program(tmp_path_factory: pytest.TempPathFactory) -> BrowserProgram:
-    """Where the browser is. Skips the test where it cannot be had."""
+    """Locate the browser, or skip the test if it is unavailable."""
     return find_browser(tmp_path_factory.mktemp("browser"))
 
 
 @pytest.fixture(scope="session")
 def axe_script() -> str:
-    """axe-core. Skips the test where it cannot be had."""
+    """Return the source of axe-core, or skip the test if it is unavailable."""
     return axe_source()
 
 
@@ -55,11 +55,11 @@ async def chromium(browser_program: BrowserProgram, tmp_path_factory: pytest.Tem
 
 @pytest.fixture(scope="package")
 def relay(
-    browser_program: BrowserProgram,  # without one, nothing is started
+    browser_program: BrowserProgram,  # Skips the test before Relay starts if there is no browser.
     database_server: Server,
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Iterator[Scene]:
-    """One Relay with two gateway workers for all tests. A test that would disturb the scene uses `tenant`."""
+    """One Relay with two gateway workers for all tests. A test that would disturb the sample data uses `tenant`."""
     name = "relay_test_browser"
     dsn = asyncio.run(database_server.clone(TEMPLATE, name))
     installation = Installation(tmp_path_factory.mktemp("console"), dsn, PATIENT)
@@ -81,19 +81,19 @@ def tenant(relay: Scene) -> Scene:
 
 
 class Visitor:
-    """Opens contexts on one Relay, each as a browser that was never there, and holds against them what went wrong."""
+    """Opens fresh browser contexts on one Relay and monitors them for errors."""
 
     def __init__(self, relay: Scene, browser: Browser, stack: AsyncExitStack) -> None:
         self.relay = relay
         self._browser, self._stack = browser, stack
 
     async def comes(self, *options: Mapping[str, Any]) -> Watch:
-        """A context of its own, watched until the test ends."""
+        """Open a new context that is monitored until the test ends."""
         given = {name: value for each in options for name, value in each.items()}
         return await self._stack.enter_async_context(watched(self._browser, self.relay.gateway.url, **given))
 
     async def signed_in(self, *options: Mapping[str, Any], key: str | None = None) -> tuple[Watch, Page]:
-        """The same, signed in with the admin's key or another one, and its page, which shows the overview."""
+        """Sign in to a new context, by default with the admin key. Return its monitor and the overview page."""
         watch = await self.comes(*options)
         page = await watch.context.new_page()
         await sign_in(page, self.relay.admin if key is None else key)
@@ -136,7 +136,7 @@ async def wait_until_live(page: Page) -> None:
 
 
 async def sign_in(page: Page, key: str) -> None:
-    """Fill in the form and send it."""
+    """Fill in and submit the sign-in form."""
     await page.goto("/console/sign-in")
     await page.get_by_label("API key").fill(key)
     await page.get_by_role("button", name="Sign in").click()
@@ -144,7 +144,7 @@ async def sign_in(page: Page, key: str) -> None:
 
 @async_fixture
 async def visitor(relay: Scene, chromium: Browser) -> AsyncIterator[Visitor]:
-    """Who looks. Fails the test at its end for anything that went wrong in any of its contexts."""
+    """A visitor that fails the test at teardown if any of its contexts had an error."""
     async with AsyncExitStack() as stack:
         yield Visitor(relay, chromium, stack)
     print(relay.installation.log_tails())  # noqa: T201 - pytest shows it if the test failed

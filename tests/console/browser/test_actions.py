@@ -1,7 +1,6 @@
-"""Claims about everything that can be done in the console: by its buttons, with script and without, it is done.
+"""Test every console action in a browser, with and without JavaScript.
 
-Owns how each action is found by its words, and where it is seen to have been done. Invariant: what was done is
-asked of the API, not of the page.
+Where possible, the effect is verified through the API instead of on the page.
 """
 
 from __future__ import annotations
@@ -28,14 +27,13 @@ _numbers = count(1)
 
 @dataclass(frozen=True, slots=True)
 class Hand:
-    """Does what a person does, and has each page on the way judged. Without script there is no judge."""
+    """Drives a page like a user. If `axe_script` is set, every page visited is checked for accessibility."""
 
     page: Page
     relay: Scene
     judge: str | None
 
     async def opens(self, path: str) -> None:
-        """Open a page."""
         await self.page.goto(path)
         await self._judged()
 
@@ -72,7 +70,7 @@ class Hand:
         await self._judged()
 
     async def reads(self, text: str) -> None:
-        """Raises `AssertionError` unless the page says so."""
+        """Assert that the page contains the text."""
         await expect(self.page.locator("main")).to_contain_text(text)
 
     async def _judged(self) -> None:
@@ -82,12 +80,12 @@ class Hand:
 
 
 def new_name(kind: str) -> str:
-    """A name that nothing has."""
+    """Return a unique name."""
     return f"{kind}-{next(_numbers)}"
 
 
 def listed(relay: Scene, path: str) -> dict[str, Any]:
-    """What the API lists there, by name or id."""
+    """Return the resources that the API lists at `path`, keyed by name or ID."""
     return {each.get("name") or each["id"]: each for each in relay.call("GET", path)["data"]}
 
 
@@ -122,7 +120,7 @@ async def makes_a_source(hand: Hand) -> None:
 
 
 def a_source(relay: Scene) -> str:
-    """The name of a new source."""
+    """Create a source and return its name."""
     name = new_name("till")
     relay.call("POST", "/v1/sources", {"name": name, "auth": ["bearer"]})
     return name
@@ -166,7 +164,7 @@ async def makes_a_tenant(hand: Hand) -> None:
 
 
 async def a_tenant(hand: Hand) -> str:
-    """The id of a new tenant, on the page of all."""
+    """Create a tenant on the tenants page and return its ID."""
     name = new_name("acct_made")
     await hand.opens("/console/settings/tenants")
     await hand.fills(id=name, name="Made by hand")
@@ -194,7 +192,7 @@ async def removes_a_tenant(hand: Hand) -> None:
 
 
 def receipt(relay: Scene, name: str) -> tuple[str, dict[str, Any]]:
-    """The page of a receipt, and its deliveries by consumer."""
+    """Return the path of a receipt's page, and its deliveries by consumer."""
     shown = relay.call("GET", f"/v1/receipts/{relay.receipts[name]}")
     return f"/console/receipts/{shown['receipt_id']}", {each["consumer"]: each for each in shown["deliveries"]}
 
@@ -244,14 +242,14 @@ async def gives_up_what_fits(hand: Hand) -> None:
 
 
 def an_endpoint(relay: Scene) -> tuple[str, str]:
-    """A new endpoint that nothing is sent to: its page and its name."""
+    """Create an endpoint that matches no events. Return the path of its page and its name."""
     name = new_name("endpoint")
     made = relay.endpoint(name, relay.nowhere, event_types=["nothing.of.this"])
     return f"/console/endpoints/{made}", name
 
 
 def shown(relay: Scene, path: str) -> Any:
-    """An endpoint at the API, by its page."""
+    """Fetch the endpoint with this console path from the API."""
     return relay.call("GET", f"/v1/endpoints/{path.rpartition('/')[2]}")
 
 
@@ -336,7 +334,7 @@ ACTIONS: Mapping[str, Action] = {
     "/console/endpoints/{id}/test": pings_an_endpoint,
     "/console/endpoints/{id}/remove": removes_an_endpoint,
 }
-"""Each action by its route."""
+"""The action that tests each route."""
 
 ELSEWHERE = {
     "/console/sign-in": "test_frame.py",
@@ -351,7 +349,7 @@ OPERATORS = f"{SETTINGS}/tenants"
 @pytest.mark.slow
 @pytest.mark.parametrize("route", ACTIONS)
 async def test_an_action_does_what_it_says(visitor: Visitor, axe_script: str, route: str) -> None:
-    """And each page on its way is judged by axe-core."""
+    """Each page visited is also checked with axe-core."""
     _, page = await visitor.signed_in(key=visitor.relay.operator if route.startswith(OPERATORS) else None)
     await ACTIONS[route](Hand(page, visitor.relay, axe_script))
 

@@ -1,4 +1,4 @@
-"""Claims about dead letters in a real browser: a re-drive goes on by itself, and by hand where there is no script."""
+"""Test bulk re-drives in a browser. They advance automatically, or by button without JavaScript."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.support.scene import Scene
 
 STEP = BulkLimits().step
 COUNT = 2 * STEP + 1
-"""More than two steps."""
+"""Enough dead letters for three steps."""
 
 pytestmark = pytest.mark.slow
 
@@ -35,7 +35,7 @@ async def expect_progress(page: Page, state: str, done: int) -> None:
 
 
 async def begin(page: Page) -> None:
-    """From the list to the first step."""
+    """Open the list and submit the first step of a re-drive."""
     await page.goto("/console/dead-letters?type=bulk")
     await page.locator('.actions a[href*="/redrive"]').click()
     await expect(page.locator("[name=total]")).to_have_value(str(COUNT))
@@ -57,7 +57,7 @@ async def test_a_redrive_goes_on_by_itself_to_its_end(visitor: Visitor, key: str
 async def test_a_redrive_whose_step_is_not_answered_says_that_it_stands_still(
     visitor: Visitor, key: str, faults: tuple[str, ...], status: int | None
 ) -> None:
-    """And goes on by its button once Relay answers again."""
+    """The button resumes the re-drive once Relay responds again."""
     watch, page = await visitor.signed_in(key=key)
 
     async def cut(route: Route) -> None:

@@ -1,4 +1,4 @@
-"""Claims about every page of the console, whichever there are: each is for everybody, however they look at it."""
+"""Test the accessibility, layout and security headers of every console page."""
 
 from __future__ import annotations
 
@@ -17,8 +17,7 @@ PHONE: ViewportSize = {"width": 360, "height": 740}
 
 
 async def pages(pattern: str, scene: Scene, cookie: str) -> list[str]:
-    """The urls of a route at which there is a whole page, not a part of one, a stream or a file. Each has to answer,
-    and to forbid what no page needs."""
+    """Return the route's URLs that serve a full HTML page. Assert that every URL returns 200 with the security headers."""
     found = []
     async with http_client(scene, cookie) as client:
         for url in urls(pattern, scene):
@@ -48,7 +47,7 @@ async def test_the_main_pages_are_accessible_in_the_light_scheme(visitor: Visito
 @pytest.mark.slow
 @pytest.mark.parametrize("pattern", [each for each in patterns() if each != "/console/sign-in"])
 async def test_a_page_is_for_everybody(visitor: Visitor, axe_script: str, pattern: str) -> None:
-    """axe-core finds nothing in light, dark, forced colours or on a phone, where nothing scrolls sideways."""
+    """Run axe-core in light, dark and forced colors, and on a phone, where the page must not scroll horizontally."""
     watch, page = await visitor.signed_in()
     (cookie,) = await watch.context.cookies()
     for url in await pages(pattern, visitor.relay, cookie["value"]):

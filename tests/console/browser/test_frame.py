@@ -1,4 +1,4 @@
-"""Claims about the frame of the pages, as a real browser has it: who gets in, what it keeps, and what it lets be."""
+"""Test sign-in, sessions, CSRF protection and keyboard navigation in a browser."""
 
 from __future__ import annotations
 
@@ -27,13 +27,13 @@ async def token_of(scene: Scene, cookie: str) -> str | None:
 
 
 async def sign_out(scene: Scene, cookie: str, **fields: str) -> httpx.Response:
-    """Send that form with that cookie, from nowhere."""
+    """Post the sign-out form with this cookie, without a browser."""
     async with http_client(scene, cookie) as client:
         return await client.post("/console/sign-out", data={"with": "a form", **fields})
 
 
 async def is_over(watch: Watch) -> bool:
-    """Whether the session of a context has ended, as the next request with its cookie shows."""
+    """Return whether the context's next request is redirected to the sign-in page."""
     response = await watch.context.request.get(STATIC_PAGE, max_redirects=0)
     return response.headers.get("location", "").startswith("/console/sign-in")
 

@@ -1,7 +1,7 @@
-"""Claims about what senders, receivers and colleagues write: on every page it is text, whatever it looks like.
+"""Test that text from senders, receivers and other users cannot cause cross-site scripting (XSS).
 
-Owns a tenant whose every text from others is hostile, and a receiver that answers likewise. Pages are those
-of the application's routes. That the text is there to be read is claimed as well, or nothing would be claimed at all.
+The tests use a tenant and a receiver whose every text is hostile. They also assert that the text is displayed, so that
+they cannot pass vacuously.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ LONG = "W" * 3000
 
 
 def hostile(kind: str, most: int | None = None) -> str:
-    """Text that would be an element, an attribute, a script or a template, wherever it is placed unescaped."""
+    """Return text that becomes an element, attribute, script or template expression if it is not escaped."""
     short = f"<{MARK}>{kind}</{MARK}><img src=x onerror=alert(1)>"
     whole = (
         f"{short}<script>alert(2)</script>\"'><svg onload=alert(3)>{{{{1234*5678}}}}{{% raw %}}"
@@ -44,11 +44,11 @@ def hostile(kind: str, most: int | None = None) -> str:
 
 
 SHOWN = ("event-id", "payload", "answer-body", "consumer", "header", "key-name", "schema")
-"""What is to be read on some page."""
+"""The kinds of hostile text that must appear on at least one page."""
 
 
 def answer(peer: Peer) -> None:
-    """What a receiver can write: the reason phrase, headers, and a body that says it is a page."""
+    """Respond with a hostile reason phrase, headers and HTML body."""
     body = (hostile("answer-body") + BIDI + "\0" + LONG).encode()
     head = (
         f"HTTP/1.1 422 <script>alert('reason')</script><{MARK}>\r\nX-A: <img src=x onerror=alert(2)>\r\n"
@@ -59,7 +59,7 @@ def answer(peer: Peer) -> None:
 
 
 async def write_everything(scene: Scene, receiver: ScriptedServer) -> None:
-    """Let all that others can write be hostile."""
+    """Put hostile text into every field that accepts untrusted input."""
     path = "/hook?a=%22%3E%3Cscript%3Ealert(1)%3C/script%3E&b=javascript:alert(2)"
     name = hostile("consumer", 100)
     fields: dict[str, Any] = {"event_types": ["W" * 128, "hostile.*"], "retry": THRICE}
@@ -85,12 +85,12 @@ async def write_everything(scene: Scene, receiver: ScriptedServer) -> None:
     cloud |= {"ce-id": quote(hostile("event-id"))[:255], "ce-subject": quote(hostile("subject"))}
     receipts["cloudevent"] = scene.send("", b"<svg onload=alert(1)>", content_type="image/svg+xml", **cloud)
     await scene.until(receipts["json"], lambda each: each[name]["status"] == "dead", "a dead letter")
-    await scene.until(receipts["text/html"], lambda each: each[name]["status"] == "dead", "another one")
+    await scene.until(receipts["text/html"], lambda each: each[name]["status"] == "dead", "a second dead letter")
 
 
 @pytest.fixture(scope="module")
 def scene(relay: Scene) -> Iterator[Scene]:
-    """A tenant in which every text that others can write is hostile."""
+    """A tenant with hostile text in every field that accepts untrusted input."""
     with ScriptedServer(answer) as receiver:
         tenant = relay.new_tenant()
         asyncio.run(write_everything(tenant, receiver))
@@ -119,16 +119,17 @@ _READ = """() => [document.body.textContent,
 
 
 async def assert_inert(page: Page) -> str:
-    """Raises `AssertionError` if anything hostile is alive on the page; answers what can be read there."""
+    """Assert that the page has no injected active content, and return its text."""
     assert await page.evaluate(_ACTIVE, MARK) == [], page.url
     read: str = await page.evaluate(_READ)
-    assert "7006652" not in read, f"{page.url}: a template was filled in"
+    assert "7006652" not in read, f"{page.url}: a template expression was evaluated"
     return read
 
 
 async def whole_pages(scene: Scene, cookie: str, asked_for: str = "") -> dict[str, int]:
-    """The url of each whole page, with its status; with that text in every parameter that it knows, or in one that it
-    does not."""
+    """Return the status of each full HTML page by URL. If `query_text` is given, put it in known and unknown
+    parameters.
+    """
     found = {}
     async with http_client(scene, cookie) as client:
         for url in (url for pattern in patterns() for url in urls(pattern, scene)):
@@ -149,7 +150,7 @@ async def _listed_parameters(client: httpx.AsyncClient, url: str) -> list[str]:
 
 
 async def _with(client: httpx.AsyncClient, url: str, text: str) -> list[str]:
-    """The url with that text as the name and value of a parameter, and in those that it names as known."""
+    """Return two URLs: one with the text as an unknown parameter, and one with it in every known parameter."""
     joint = "&" if "?" in url else "?"
     unknown = f"{url}{joint}{text}={text}"
     known = await _listed_parameters(client, f"{url}{joint}typo=1")
@@ -206,7 +207,7 @@ async def test_what_stands_in_a_url_is_text_on_every_page(visitor: Visitor, scen
 
 
 async def test_no_download_is_a_page(scene: Scene) -> None:
-    """Whatever is no page, part of one or stream is a file: plain text that is not sniffed, to be kept."""
+    """Every response other than HTML or an event stream is a plain-text attachment with `nosniff`."""
     async with http_client(scene, await session_token(scene, scene.admin)) as client:
         for url in (url for pattern in patterns() for url in urls(pattern, scene)):
             async with client.stream("GET", url) as answered:

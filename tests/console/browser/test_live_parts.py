@@ -1,4 +1,4 @@
-"""Claims about all live parts in a real browser: among many tabs, and under the keyboard."""
+"""Test live updates in a browser, with many tabs and with keyboard focus."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ _SIGHT = """(hidden) => {
 
 
 async def put(page: Page, *, in_sight: bool) -> None:
-    """Tell a page what a browser tells it when one changes tabs; under Playwright every page is always in sight."""
+    """Simulate a tab switch. Under Playwright, every page is always visible."""
     await page.evaluate(_SIGHT, not in_sight)
 
 
 async def live(page: Page, path: str) -> None:
-    """Open a page, and return once it is live."""
+    """Open a page and wait until its event stream is connected."""
     await page.goto(path)
     await wait_until_live(page)
 
@@ -73,7 +73,7 @@ async def test_a_receipt_that_closed_out_of_sight_is_shown_closed_and_not_as_out
 async def test_the_keyboard_stays_where_it_is_while_the_overview_changes(visitor: Visitor, tenant: Scene) -> None:
     tenant.send("nobody.wants.this")
     _, page = await visitor.opens("/console/", key=tenant.admin)
-    link = page.locator(".inflow").get_by_role("link")  # the alarm above it leads to the same place
+    link = page.locator(".inflow").get_by_role("link")  # The alert above it has the same link.
     await link.focus()
     tenant.send("nobody.wants.this")
     await expect(page.locator(".inflow .big")).to_have_text("2")

@@ -1,4 +1,4 @@
-"""The claim that a newcomer finds out, from the overview, why an event did not reach a consumer, and sends it again."""
+"""Test that a new user can get from the overview to the cause of a failed delivery, and re-drive it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about the overview in a real browser: it stays up to date by itself, and leads on."""
+"""Test the overview's live updates and links in a browser."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about the page of a receipt in a browser: it follows what happens, and whoever reads it keeps his place."""
+"""Test the receipt page in a browser. It updates live and keeps expanded sections open."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.support.scene import LATER, Scene
 
 @pytest.mark.slow
 async def test_a_receipt_is_sent_again_in_two_clicks_and_its_page_follows_by_itself(visitor: Visitor) -> None:
-    """Nothing of what its receiver answers is markup, also where it comes in live."""
+    """Untrusted text is also escaped in live updates."""
     scene = visitor.relay
     receipt = scene.send("parcel.lost", {"note": "<script>alert(1)</script>"})
     watch, page = await visitor.opens(f"/console/receipts/{receipt}")
@@ -34,8 +34,8 @@ async def test_a_receipt_is_sent_again_in_two_clicks_and_its_page_follows_by_its
     await expect(other.get_by_role("status").first).to_have_text(NOTICES["redriven"])
 
     await expect(page.locator("#story .state").first).to_have_text(OUTCOMES["delivered_after_redrive"].label)
-    await expect(page.locator("details.timeline table")).to_be_visible()  # it was unfolded before
-    await expect(page.locator("svg .sign.acked")).to_have_count(2)  # the lane's, and the legend's
+    await expect(page.locator("details.timeline table")).to_be_visible()  # It stays expanded.
+    await expect(page.locator("svg .sign.acked")).to_have_count(2)  # One is in the swimlane and one in the legend.
 
 
 @pytest.mark.slow
@@ -47,7 +47,7 @@ async def test_the_time_until_the_next_attempt_runs_down_by_itself_whatever_the_
     await tenant.until(receipt, lambda each: each["forecast"]["waiting_for"] == "retry", "a retry")
     _, page = await visitor.signed_in(key=tenant.admin)
     await page.clock.install(time="2001-01-01T00:00:00Z")
-    await page.route("**/live?*", lambda _: None)  # nothing is told anew
+    await page.route("**/live?*", lambda _: None)  # Block live updates.
     await page.goto(f"/console/receipts/{receipt}")
     minutes = re.compile(r"\d\.\d min")
 

@@ -1,4 +1,4 @@
-"""Claims about the live tail in a real browser, on a gateway of two workers."""
+"""Test the live tail in a browser, against a gateway with two workers."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ TAIL = "/console/tail"
 
 
 def link(part: str, receipt: str) -> str:
-    """A receipt's link in a part of the table."""
+    """Return the selector for a receipt's link in a section of the table."""
     return f'{part} a[href="/console/receipts/{receipt}"]'
 
 
 async def opened(visitor: Visitor, path: str = TAIL) -> Page:
-    """The page, once it is live."""
+    """Open the page and wait until its event stream is connected."""
     _, page = await visitor.opens(path)
     await wait_until_live(page)
     return page
@@ -82,7 +82,7 @@ async def test_a_page_keeps_two_hundred_rows(visitor: Visitor) -> None:
 
 @pytest.mark.slow
 async def test_a_stream_that_is_refused_once_it_broke_goes_on_where_it_was(visitor: Visitor) -> None:
-    """A proxy cuts it off and then says 502: the browser gives up, and htmx opens another one."""
+    """A proxy drops the stream and then returns 502. The browser stops reconnecting, and htmx opens a new stream."""
     watch, page = await visitor.signed_in()
     asked: list[str] = []
 
@@ -107,12 +107,12 @@ async def test_a_stream_that_is_refused_once_it_broke_goes_on_where_it_was(visit
 
 
 def _before(place: str) -> str:
-    """Another place than the page's own."""
+    """Return the cursor one journal position earlier."""
     partition, _, number = place.partition(":")
     return f"{partition}:{int(number.partition('.')[0]) - 1}"
 
 
 def _place(url: str) -> str:
-    """The place behind which a stream is asked for."""
+    """Return the `after` parameter of a stream's URL."""
     (place,) = parse_qs(urlsplit(url).query)["after"]
     return place

@@ -1,4 +1,4 @@
-"""Claims about what holds a page to account: each kind of fault is seen, so that a page without any is without any."""
+"""Test that the browser checks detect each kind of page error, so that a clean result can be trusted."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ FAULTS = {
     "broken off": ("<img alt='' src='/broken.png'>", "GET .*broken.png"),
     "inline style": ("<p style='color: red'>x</p>", "Content Security Policy"),
 }
-"""What is on a page, and what is to be said of it."""
+"""The markup that causes each error, and a pattern that matches its report."""
 
 POLICY = "default-src *; script-src 'unsafe-inline'; style-src 'self'"
 PAGE = "<!doctype html><html lang=en><title>T</title><meta name=viewport content='width=device-width'>"
@@ -26,7 +26,7 @@ GOOD = "<main><h1>Well</h1></main>"
 
 
 def serving(body: str) -> ScriptedServer:
-    """A server whose only page has that body."""
+    """Return a server whose only page has this body."""
 
     def script(peer: Peer) -> None:
         while (request := peer.read_head()) is not None:
