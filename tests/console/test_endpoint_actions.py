@@ -1,4 +1,4 @@
-"""Claims about what a person does about an endpoint on the console's pages."""
+"""Test the endpoint actions: edit, pause, resume, rotate, test and remove."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def at(endpoint: Any, action: str) -> str:
 
 
 async def do(browser: Browser, endpoint: Any, action: str, **fields: str) -> Page:
-    """Open the page in front of an action, and send its form."""
+    """Open an action's confirmation page and submit its form."""
     page = await browser.get(at(endpoint, action))
     assert page.status == 200, page.text
     return await browser.post(at(endpoint, action), {"seen": unescape(_SEEN.findall(page.markup)[0]), **fields})

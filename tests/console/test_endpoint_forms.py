@@ -1,4 +1,4 @@
-"""Claims about the forms by which an endpoint is made and changed."""
+"""Test the forms that create and edit an endpoint."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _CHOSEN = re.compile(r'<option value="([^"]*)" selected>')
 
 
 def fields_of(page: Page) -> dict[str, str]:
-    """What the form on a page would send, as it stands there."""
+    """Return the fields that the page's form would submit."""
     form = page.markup.partition("<main")[2]
     found = {name: unescape(value or text) for name, value, text in _FIELD.findall(form)}
     for select in _SELECT.finditer(form):
@@ -32,7 +32,7 @@ def fields_of(page: Page) -> dict[str, str]:
 
 
 async def edit(browser: Browser, endpoint: Any, **changes: str) -> Page:
-    """Open the form of an endpoint, change something in it, and send it."""
+    """Open an endpoint's edit form and submit it with the changes."""
     where = f"{PATH}/{endpoint['id']}/edit"
     return await browser.post(where, fields_of(await browser.get(where)) | changes)
 

@@ -1,4 +1,4 @@
-"""Claims about the pages of endpoints: how each stands and does, and what it may not show."""
+"""Test the endpoint list and detail pages: state, health and redaction."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _OLDER = re.compile(r'<a href="([^"]*)" rel="next"')
 
 
 def listed(page: Page) -> list[str]:
-    """The endpoints of a page, in its order."""
+    """Return the endpoint IDs on a page, in order."""
     assert page.status == 200, page.text
     return _ROW.findall(page.markup)
 
@@ -39,7 +39,7 @@ async def succeed(world: ConsoleWorld) -> None:
 
 
 async def fail(world: ConsoleWorld, reason: str = "server_error", status_code: int = 503) -> str:
-    """An event whose first attempt fails; answers its receipt's id."""
+    """Post an event whose first attempt fails, and return its receipt ID."""
     accepted = await world.relay.post_event()
     await world.relay.attempt(
         DeliveryMove.RETRY, OutcomeClass.RETRYABLE, reason=reason, status_code=status_code, delay_seconds=600.0
@@ -181,7 +181,7 @@ async def test_an_id_that_nobody_has_is_not_found(browser: Browser, text: str) -
 
 
 async def test_what_a_sender_or_a_receiver_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
-    """Cross-site scripting on the list of endpoints, in the detail and among its failures."""
+    """Covers the endpoint list, the detail page and its table of failures."""
     made = await world.relay.create(name=HOSTILE, headers={"X-A": "<img src=x onerror=alert(2)>"})
     await fail(world, HOSTILE)
     await world.relay.sql("update endpoints set status = 'disabled', status_reason = $1", f"410 {HOSTILE}")

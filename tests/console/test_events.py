@@ -1,4 +1,4 @@
-"""Claims about the page of events: every filter, both ways, and straight to what is looked for."""
+"""Test the events page: filters, pagination and search."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _STEP = re.compile(r'<a href="([^"]*)" rel="(prev|next)"')
 
 
 def listed(page: Page) -> list[str]:
-    """The receipts of a page, in its order."""
+    """Return the receipt IDs on a page, in order."""
     assert page.status == 200, page.text
     return _RECEIPT.findall(page.markup)
 
@@ -172,7 +172,6 @@ async def test_nobody_sees_or_finds_the_events_of_another_tenant(world: ConsoleW
 
 
 async def test_what_a_sender_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
-    """Cross-site scripting on the list."""
     sent = {"type": "a", "event_id": HOSTILE, "payload": HOSTILE}
     reply = await world.relay.send("POST", "/v1/events/batch", [sent])
     assert reply.status == 202, reply
@@ -197,7 +196,7 @@ async def test_an_event_whose_ack_is_awaited_is_said_to_wait_for_that(world: Con
 
 @pytest.mark.parametrize("path", [PATH, "/console/tail"])
 async def test_all_consumers_of_an_event_are_counted(world: ConsoleWorld, path: str) -> None:
-    """Also of one that is too far back for the tail to have it from the journal."""
+    """This includes an event that is too old for the tail to read from the journal."""
     tail = Tail(world.relay.database, world.relay.barrier, most_back=0)
     browser = ConsoleWorld.beside(world.relay, tail=tail).browser()
     for _ in range(103):

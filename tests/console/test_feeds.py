@@ -1,4 +1,4 @@
-"""Claims about live parts: who looks, who hears, and when a stream ends."""
+"""Test live feeds: shared polling, broadcasting and ending streams."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.support.world import real_ambient
 
 
 class Watched:
-    """Something that is looked at: each look takes the next of what is put into it, and waits for it."""
+    """A poll function that waits for the next enqueued result, and returns or raises it."""
 
     def __init__(self) -> None:
         self.looks = 0
@@ -28,7 +28,7 @@ class Watched:
             self._next.put_nowait(each)
 
     async def is_empty(self) -> None:
-        """Return once everything was seen."""
+        """Wait until every enqueued result has been polled."""
         async with asyncio.timeout(DEADLINE):
             await self._next.join()
 
@@ -86,7 +86,7 @@ async def body(response: StreamingResponse) -> AsyncIterator[str]:
 
 
 async def heard(lines: AsyncIterator[str]) -> str:
-    """The next thing that a stream says, beyond its greeting and signs of life."""
+    """Return the stream's next event, skipping the preamble and keepalives."""
     async with asyncio.timeout(DEADLINE):
         async for each in lines:
             if each.startswith("event:"):

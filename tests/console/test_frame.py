@@ -1,4 +1,4 @@
-"""Claims about what stands around every page."""
+"""Test the behavior that all pages share: headers, static assets, error pages and notices."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ PUBLISHED = {
     "htmx.min.js": "d6fdc75f204e6bdefa99b69bf1e6d4ac69b8a364f77929f45c13476b4000f717",
     "sse.min.js": "98a46496de0c3605fbffdce9167ba427bdd9553184f83f149c261891a92c0136",
 }
-"""The scripts of others, as src/relay/console/static/README.md names them."""
+"""Digests of the vendored scripts listed in src/relay/console/static/README.md."""
 
 
 @pytest.mark.parametrize("path", [HOME, "/console", "/console/nowhere", url_of("console.css")])

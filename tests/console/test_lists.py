@@ -1,4 +1,4 @@
-"""Claims about filters in urls and the way between pages."""
+"""Test URL filters and pagination links."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about the overview: what it says of the signals, and where everything lies on a bar."""
+"""Test the overview's alerts, signal cards and bar geometry."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def view_of(document):
 
 
 def signals(**changes: Any) -> dict[str, Any]:
-    """The documented example, some of it changed."""
+    """Return the documented example of the signals response, with the changes applied."""
     return {**deepcopy(SIGNALS), **changes}
 
 
@@ -177,7 +177,7 @@ def test_what_is_beyond_a_bar_is_at_its_end_and_says_so(age: float) -> None:
 @pytest.mark.parametrize(
     ("low", "high", "shown"),
     [(0.0, 0.0, ["0"]), (0.0, 1.0, ["1"]), (1.0, 4.0, ["1", "4"])],
-    ids=["nothing", "from nothing", "from something"],
+    ids=["nothing", "from zero", "from nonzero"],
 )
 def test_what_is_normal_is_said_shortly(low: float, high: float, shown: list[str]) -> None:
     told = signals()

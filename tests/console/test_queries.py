@@ -1,4 +1,4 @@
-"""Claims about what stands in a url: no page passes over a parameter, so no misspelt filter selects all."""
+"""Test that pages reject unknown query parameters, so that a misspelled filter cannot select everything."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _PARAMETER = re.compile(r"\{[^}]*\}")
 
 
 def paths() -> Iterator[tuple[str, str]]:
-    """Every route that is behind the sign-in, with something in the place of its parameters."""
+    """Yield the method and path of every route that requires sign-in, with placeholder path parameters."""
     for room in ROOMS:
         if room is not routes:
             yield from {
@@ -35,7 +35,7 @@ PATHS = sorted(paths())
 async def test_no_route_passes_over_what_it_does_not_know(
     world: ConsoleWorld, browser: Browser, method: str, path: str
 ) -> None:
-    await browser.get("/console/settings/keys")  # which has a form, and so a token
+    await browser.get("/console/settings/keys")  # This page has a form, which provides a CSRF token.
     url = f"{path}?consmer=ledger"
     page = await (browser.get(url) if method == "GET" else browser.post(url))
     assert page.status == 400

@@ -1,4 +1,4 @@
-"""Claims about the page of one receipt: what it says of every kind of receipt, and what it lets a person do."""
+"""Test the receipt page: its content for each kind of receipt, its actions and its live updates."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def watch_for(world, accepted):
 
 
 def why(page: Page) -> str:
-    """The sentence that answers why it has not arrived."""
+    """Return the sentence that explains why the event has not been delivered."""
     assert page.status == 200, page.text
     found = WHY.search(page.markup)
     assert found, page.markup
@@ -75,13 +75,13 @@ def picture(page: Page) -> str:
 
 
 async def sent(world: World, **endpoint: Any) -> Any:
-    """An event that is owed to one consumer."""
+    """Post an event with one pending delivery."""
     await world.create(name="ledger", **endpoint)
     return await world.post_event("invoice.paid")
 
 
 async def buried(world: World) -> Any:
-    """One that is a dead letter."""
+    """Post an event whose only delivery is a dead letter."""
     accepted = await sent(world)
     await world.attempt(
         DeliveryMove.BURY,
@@ -94,7 +94,7 @@ async def buried(world: World) -> Any:
 
 
 async def retried(world: World) -> Any:
-    """One that waits for its next attempt."""
+    """Post an event whose only delivery is waiting for a retry."""
     accepted = await sent(world)
     await world.attempt(
         DeliveryMove.RETRY,
@@ -112,7 +112,7 @@ async def test_what_has_arrived_is_said_to_have(world: ConsoleWorld, browser: Br
     page = await browser.get(path(accepted))
     assert outcome(page) == "delivered"
     assert 'class="sign acked"' in picture(page)
-    assert "sse-connect" not in page.markup  # nothing of it can change
+    assert "sse-connect" not in page.markup  # A closed receipt needs no live updates.
 
 
 async def test_what_waits_for_a_retry_says_when_the_next_attempt_is(world: ConsoleWorld, browser: Browser) -> None:
@@ -137,7 +137,7 @@ async def test_what_stands_before_a_gate_names_it(
     world: ConsoleWorld, browser: Browser, closing: str, gate: str
 ) -> None:
     accepted = await sent(world.relay)
-    await world.relay.sql(f"update endpoint_state set {closing}")  # noqa: S608 - the test's own words
+    await world.relay.sql(f"update endpoint_state set {closing}")  # noqa: S608 - the SQL is a test constant
     page = await browser.get(path(accepted))
     assert gate in why(page)
     assert 'class="stretch gate"' in picture(page)
@@ -222,7 +222,7 @@ async def test_a_redrive_to_one_leaves_the_others_alone(world: ConsoleWorld, bro
 
 
 async def buried_beside(world: World) -> Any:
-    """A dead letter of one consumer, while another one still waits."""
+    """Post an event whose delivery to `ledger` is dead while any others are still pending."""
     await world.create(name="ledger")
     accepted = await world.post_event("invoice.paid")
     await world.sql(
@@ -272,7 +272,7 @@ async def test_what_was_given_up_is_not_said_to_have_arrived(world: ConsoleWorld
     assert outcome(page) == "closed_incomplete"
     assert 'class="why stopped"' in page.markup
     assert "closed_incomplete" in picture(page)
-    assert f"{path(accepted)}/redrive?consumer=ledger" in page.values("href")  # what was given up can come back
+    assert f"{path(accepted)}/redrive?consumer=ledger" in page.values("href")  # A discarded delivery can be re-driven.
 
 
 async def test_what_was_pruned_while_open_is_said_to_be_over(world: ConsoleWorld, browser: Browser) -> None:
@@ -320,7 +320,6 @@ async def test_a_payload_is_pretty_without_a_changed_token(world: ConsoleWorld, 
 
 
 async def test_a_lone_surrogate_in_a_payload_is_shown_as_it_came(world: ConsoleWorld, browser: Browser) -> None:
-    """An escaped lone surrogate breaks no page."""
     body = b'{"type":"t","s":"x\\ud83d","\\ud800":1}'
     page = await browser.get(path(await post(world.relay, body)))
     assert "x\\ud83d" in page.text
@@ -347,7 +346,7 @@ async def test_a_long_payload_is_shown_in_part(world: ConsoleWorld, browser: Bro
 
 
 async def test_a_download_is_a_file_of_text(world: ConsoleWorld, browser: Browser) -> None:
-    """Nothing that a sender wrote is served as a page."""
+    """A sender's payload is never served as HTML."""
     accepted = await post(world.relay, HOSTILE.encode(), "text/html")
     reply = (await browser.get(f"{path(accepted)}/payload")).reply
     assert reply.body == HOSTILE.encode()
@@ -357,7 +356,7 @@ async def test_a_download_is_a_file_of_text(world: ConsoleWorld, browser: Browse
 
 
 async def test_what_a_receiver_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
-    """An answer's reason and body, a consumer's name and a payload are no markup."""
+    """Covers the response's reason and body, the consumer's name and the payload."""
     await world.relay.create(name=f"led{HOSTILE}")
     accepted = await post(world.relay, json.dumps({"x": HOSTILE}).encode())
     await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, reason=HOSTILE)
@@ -514,7 +513,7 @@ async def test_whoever_joins_others_is_not_set_back_to_what_they_saw_last(
         httpx.AsyncClient(base_url=f"http://{host}:{port}", trust_env=False, timeout=DEADLINE) as client,
         client.stream("GET", live_url(await browser.get(path(accepted)))) as others,
     ):
-        events = follow(others)  # as long as somebody holds on to it, the stream is open
+        events = follow(others)  # The stream stays open while this reference exists.
         await told(events, "event: story")
         await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, delay_seconds=600.0)
         async with client.stream("GET", live_url(await browser.get(path(accepted)))) as joined:
@@ -525,7 +524,7 @@ async def test_whoever_joins_others_is_not_set_back_to_what_they_saw_last(
 
 
 async def test_a_page_that_a_gateway_with_another_clock_made_is_told_of_the_end(world: ConsoleWorld) -> None:
-    """It has closed between the page and its stream."""
+    """The receipt closes after the page is rendered and before its stream connects."""
     accepted = await sent(world.relay)
     hour_ahead = replace(real_ambient(), now=lambda: datetime.now(UTC) + timedelta(hours=1))
     page = await ConsoleWorld.beside(world.relay, hour_ahead).browser().get(path(accepted))
@@ -553,7 +552,7 @@ async def test_a_redrive_says_first_that_it_opens_no_gate(
     accepted = await owed(world.relay)
     gate = gate_words("breaker" if "breaker" in closing else "retry_after")
     assert gate not in plan_for(await browser.get(f"{path(accepted)}/redrive"), "ledger")
-    await world.relay.sql(f"update endpoint_state set {closing}")  # noqa: S608 - the test's own words
+    await world.relay.sql(f"update endpoint_state set {closing}")  # noqa: S608 - the SQL is a test constant
     page = await browser.get(f"{path(accepted)}/redrive")
     assert gate in plan_for(page, "ledger")
 
@@ -568,7 +567,6 @@ async def test_behind_a_gate_the_sentence_still_says_what_failed(world: ConsoleW
 async def test_what_a_discard_says_it_leaves_alone_it_does(
     world: ConsoleWorld, browser: Browser, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """It dies while the page is being made, so the page has to name it."""
     accepted = await sent(world.relay)
     discard = actions.discard_dead_letters
 
@@ -582,7 +580,7 @@ async def test_what_a_discard_says_it_leaves_alone_it_does(
 
 
 async def told(events: AsyncIterator[str], words: str) -> None:
-    """Return once an event says so."""
+    """Wait for an event that contains the text."""
     async for event in events:
         if words in event:
             return
@@ -590,7 +588,7 @@ async def told(events: AsyncIterator[str], words: str) -> None:
 
 
 async def follow(stream: httpx.Response) -> AsyncIterator[str]:
-    """The events of a stream."""
+    """Yield the stream's server-sent events."""
     event = ""
     async for line in stream.aiter_lines():
         event += line + "\n"

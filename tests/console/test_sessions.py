@@ -1,4 +1,4 @@
-"""Claims about who may look at the console, and whose forms it takes."""
+"""Test the console's authentication, sessions and CSRF protection."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ async def test_a_part_of_a_page_leads_the_whole_page_to_signing_in(admin: Made, 
 
 
 async def test_the_way_back_from_signing_in_names_no_tenant(admin: Made, browser: Browser) -> None:
-    """The new session is in its key's own, whichever the old one looked at."""
+    """A new session starts in its key's tenant, regardless of the tenant that the old session had selected."""
     browser.headers = [("HX-Request", "true")]
     page = await browser.get("/console/tail?type=a.b&tenant=acct_acme")
     assert page.reply.headers["hx-redirect"] == f"{SIGN_IN}?next=%2Fconsole%2Ftail%3Ftype%3Da.b"
@@ -207,9 +207,9 @@ async def test_a_form_from_another_site_does_nothing(world: ConsoleWorld, admin:
     "headers",
     [
         [("Sec-Fetch-Site", "same-origin"), ("Origin", f"http://{HOST}")],
-        # behind a proxy that renames the host
+        # A proxy rewrites the Host header.
         [("Sec-Fetch-Site", "same-origin"), ("Origin", "https://relay.example")],
-        # plain http to another machine: browsers tell no site there
+        # Browsers omit Sec-Fetch-Site on plain HTTP to a remote host.
         [("Origin", f"http://{HOST}")],
     ],
 )

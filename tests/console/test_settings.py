@@ -1,4 +1,4 @@
-"""Claims about the settings' pages: keys, sources, schemas, tenants, the audit, and what a 202 stands for."""
+"""Test the settings pages: keys, sources, schemas, tenants, the audit log and durability."""
 
 from __future__ import annotations
 
@@ -33,19 +33,19 @@ _SECRET = re.compile(r'id="secret"[^>]* value="([^"]+)"')
 
 @async_fixture
 async def operator(world: ConsoleWorld) -> Made:
-    """The first key."""
+    """An operator key, which is the first key created."""
     return await world.relay.credentials.key("operator", name="olga")
 
 
 @async_fixture
 async def admin(world: ConsoleWorld, operator: Made) -> Made:
-    """A key of the same tenant that is no operator's."""
+    """An admin key in the same tenant, without the operator scope."""
     return await world.relay.credentials.key("admin", name="ada")
 
 
 @async_fixture
 async def reader(world: ConsoleWorld, operator: Made) -> Made:
-    """A key that may look."""
+    """A read-only key."""
     return await world.relay.credentials.key("read", name="rita")
 
 
@@ -63,7 +63,7 @@ def secret_on(page: Page) -> str:
 
 async def ids_of(world: ConsoleWorld, table: str) -> list[str]:
     prefix = {"keys": "key", "sources": "src"}[table]
-    rows = await world.relay.sql(f"select id from {table} order by id")  # noqa: S608 - a table's name of our own
+    rows = await world.relay.sql(f"select id from {table} order by id")  # noqa: S608 - the table name is a test constant
     return [f"{prefix}_{row['id'].hex}" for row in rows]
 
 
@@ -106,7 +106,7 @@ async def test_whoever_may_only_look_changes_nothing(
     assert page.status == 403
 
 
-# keys
+# Keys
 
 
 async def test_a_key_that_is_made_here_works_and_is_shown_once(world: ConsoleWorld, admin: Made) -> None:
@@ -181,7 +181,7 @@ async def test_a_key_of_another_tenant_is_not_there(world: ConsoleWorld, admin: 
     assert (await browser.post(f"{KEYS}/key_{key.id.hex}/revoke")).status == 404
 
 
-# sources
+# Sources
 
 
 async def test_a_source_is_made_changed_rotated_and_removed(world: ConsoleWorld, admin: Made) -> None:
@@ -240,7 +240,7 @@ async def test_a_source_with_a_certificate_alone_has_no_secret_to_show(world: Co
     assert "edge.example.com" in (await browser.get(SOURCES)).text
 
 
-# schemas
+# Schemas
 
 
 async def test_a_schema_is_put_and_shown_as_its_own_text(world: ConsoleWorld, admin: Made) -> None:
@@ -288,7 +288,7 @@ async def test_a_schema_that_is_not_there_is_a_page_that_says_so(world: ConsoleW
     assert (await (await signed_in(world, admin)).get(f"{SCHEMAS}/a.b/v9")).status == 404
 
 
-# tenants
+# Tenants
 
 
 async def test_an_operator_looks_at_another_tenant_and_back(world: ConsoleWorld, operator: Made) -> None:
@@ -405,7 +405,7 @@ async def test_a_tenant_that_has_something_is_not_removed(world: ConsoleWorld, o
     assert (page.status, bool(page.alert)) == (422, True)
 
 
-# the audit
+# Audit log
 
 
 async def test_the_audit_tells_who_changed_what_and_hides_what_may_be_secret(world: ConsoleWorld, admin: Made) -> None:
@@ -446,7 +446,7 @@ async def test_a_filter_that_is_none_is_said_to_be_none(
     assert 'class="field-error"' in page.markup
 
 
-# durability
+# Durability
 
 
 def sight(*, standby_names: str = "", standbys: int = 0, fsync: str = "on") -> Sight:

@@ -1,4 +1,4 @@
-"""Claims about the receivers that are there to copy: the right lines, and a secret only where it was made."""
+"""Test the receiver code snippets. They contain the secret only when it has just been generated."""
 
 from __future__ import annotations
 

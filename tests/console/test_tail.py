@@ -1,4 +1,4 @@
-"""Claims about the live tail: its page, what is sent to whoever watches, and going on after a cut."""
+"""Test the live tail: its page, its event stream and resuming after a disconnect."""
 
 from __future__ import annotations
 
@@ -40,19 +40,19 @@ class Told(NamedTuple):
 
     @property
     def receipts(self) -> list[str]:
-        """The events that it tells of, in its order."""
+        """The receipt IDs in the event, in order."""
         return _RECEIPT.findall(self.data)
 
 
 class Stream:
-    """A stream as a browser hears it."""
+    """The client side of an event stream."""
 
     def __init__(self) -> None:
         self.messages: asyncio.Queue[Message] = asyncio.Queue()
         self._heard: list[Told] = []
 
     async def next(self, name: str = "rows") -> Told:
-        """The next event of that name; the others before it are passed over."""
+        """Return the next event with this name, skipping any others."""
         async with asyncio.timeout(DEADLINE):
             while True:
                 while self._heard:
@@ -78,7 +78,7 @@ def _told(text: str) -> list[Told]:
 async def watching(
     world: ConsoleWorld, url: str, *, last: str | None = None, cookie: str = ""
 ) -> AsyncIterator[Stream]:
-    """The stream of that url, for as long as the block lasts."""
+    """Open the event stream at `url` for the duration of the block."""
     stream = Stream()
     headers = [("host", HOST), ("accept", "text/event-stream"), *([("last-event-id", last)] if last else ())]
     path, _, query = url.partition("?")
@@ -246,7 +246,7 @@ async def test_nobody_is_told_of_the_events_of_another_tenant(world: ConsoleWorl
 
 
 async def test_what_a_sender_wrote_is_text(world: ConsoleWorld, browser: Browser) -> None:
-    """Cross-site scripting in the tail: what a receiver answered stands in a row."""
+    """A row can contain text from the receiver's response."""
     await world.relay.create(name="ledger")
     url = live_url(await browser.get(PATH))
     await world.relay.post_event()
@@ -310,7 +310,7 @@ async def test_whoever_comes_back_is_told_how_just_the_rows_stand_that_the_page_
 
 @pytest.fixture
 def summed_up(monkeypatch: pytest.MonkeyPatch) -> list[UUID]:
-    """The receipts of which it is asked what became of them, from now on."""
+    """Record the IDs of the receipts whose status is queried."""
     asked: list[UUID] = []
     became = Tail.became
 
@@ -330,7 +330,7 @@ async def test_the_page_sums_up_no_more_events_than_it_shows(
 
 
 async def test_a_dear_look_rests(world: ConsoleWorld, summed_up: list[UUID]) -> None:
-    """By this clock it takes a quarter of a second to sum up a receipt."""
+    """On the fake clock, summarizing a receipt takes a quarter of a second."""
     rested = 0.0
     ambient = replace(real_ambient(), monotonic=lambda: len(summed_up) / 4 + rested)
     feed = follower.Following(Tail(world.relay.database, world.relay.barrier), TENANT, follower.Wanted(), ambient)
@@ -344,7 +344,7 @@ async def test_a_dear_look_rests(world: ConsoleWorld, summed_up: list[UUID]) -> 
 
 
 async def test_behind_a_gate_a_row_names_that_and_no_time(world: ConsoleWorld, browser: Browser) -> None:
-    """When it would be due says nothing of when it is sent."""
+    """While an endpoint is blocked, a delivery's due time does not predict when it is sent."""
     await world.relay.create(name="ledger")
     await world.relay.post_event()
     await world.relay.attempt(DeliveryMove.RETRY, OutcomeClass.RETRYABLE, status_code=503, delay_seconds=600.0)

@@ -1,4 +1,4 @@
-"""Claims about the live tail while the standbys of three real servers are there, frozen, and back."""
+"""Test the live tail on a three-server cluster whose standbys freeze and recover."""
 
 from __future__ import annotations
 
@@ -34,14 +34,14 @@ async def follow(world: World, after: int = 0) -> Followed | None:
 
 
 async def confirmed(world: World, after: int = 0) -> Followed:
-    """A look that had its proof: on a busy machine standbys may be too late for one, and the next one is asked."""
-    found = await eventually(partial(follow, world, after), DEADLINE, "the quorum confirms a look")
+    """Poll until the quorum confirms a read. On a busy machine, the standbys may miss the first deadline."""
+    found = await eventually(partial(follow, world, after), DEADLINE, "the quorum confirms a read")
     assert found is not None
     return found
 
 
 async def append(world: World) -> UUID:
-    """An event that is committed on the primary's disk, whoever has it besides."""
+    """Commit an event on the primary without waiting for the standbys."""
     added = event()
     versions = (await Endpoints(world.database, Vault([new_key()])).snapshot()).versions
     await Journal(world.database, key_retention_seconds=60.0).append(versions, [added])
