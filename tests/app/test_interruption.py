@@ -16,7 +16,7 @@ PATIENCE_SECONDS = 30.0
 
 PROGRAM = """
 import asyncio, sys
-from relay.app import interruption
+from relay.process import signals
 
 async def body(hurry):
     try:
@@ -28,7 +28,7 @@ async def body(hurry):
             await hurry.wait()
         print("clean", flush=True)
 
-print("interrupted", asyncio.run(interruption.until_interrupted(body, same_seconds=float(sys.argv[1]))), flush=True)
+print("interrupted", asyncio.run(signals.until_interrupted(body, same_seconds=float(sys.argv[1]))), flush=True)
 input()
 """
 
