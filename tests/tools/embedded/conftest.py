@@ -1,4 +1,4 @@
-"""Servers for the tests of the embedded room: real ones, each ended when its test is over."""
+"""Fixtures that run real embedded PostgreSQL servers and stop them after each test."""
 
 from __future__ import annotations
 
@@ -41,12 +41,12 @@ print("up", server.pid, flush=True)
 sys.stdin.read()
 server.stop()
 """
-"""A Relay process in miniature: runs a server until its standard input ends."""
+"""A minimal Relay process that runs a server until its stdin is closed."""
 
 READY_SECONDS = 60.0
 
 
-as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root changes to another account")
+as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can switch to another account")
 
 
 class Switch(TypedDict, total=False):
@@ -61,7 +61,7 @@ class Switch(TypedDict, total=False):
 
 @dataclass(frozen=True, slots=True)
 class OtherUser:
-    """A user who is not us, and what it takes to run Relay's code as that user."""
+    """Another OS user, with an interpreter and import path that can run Relay's code."""
 
     uid: int
     gid: int
@@ -69,14 +69,14 @@ class OtherUser:
     packages: Sequence[Path]
 
     def switch(self) -> Switch:
-        """For `subprocess.Popen` and its kin."""
+        """Return the `subprocess` arguments that run a command as this user."""
         path = ":".join(map(str, self.packages))
         return Switch(user=self.uid, group=self.gid, extra_groups=[], env={"PYTHONPATH": path}, cwd="/")
 
 
 @contextlib.contextmanager
 def data_folder() -> Iterator[Path]:
-    """A data folder that does not exist yet, in a new folder that is closed to others; no server survives it."""
+    """Yield an unused data directory path inside a private directory. On exit, stop its servers and remove it."""
     parent = Path(tempfile.mkdtemp(prefix="relay-"))
     try:
         yield parent / "data"
@@ -89,7 +89,7 @@ def data_folder() -> Iterator[Path]:
 
 @pytest.fixture
 def data() -> Iterator[Path]:
-    """A data folder for one test."""
+    """Provide a data directory path for one test."""
     with data_folder() as folder:
         yield folder
 
@@ -101,7 +101,7 @@ def copy(source, target):
 
 @pytest.fixture(scope="package")
 def pristine() -> Iterator[Path]:
-    """A data folder with an empty database in it, whose server was stopped; to be copied only."""
+    """Create a data directory with an empty, stopped database. Tests use copies of it."""
     with data_folder() as folder:
         server = EmbeddedServer(folder)
         server.start()
@@ -115,7 +115,7 @@ def pristine() -> Iterator[Path]:
 
 @pytest.fixture
 def used(pristine: Path, data: Path) -> Path:
-    """A data folder for one test with an empty database in it; copying one is quicker than making one."""
+    """Provide a data directory with an empty database. Copying one is faster than running initdb."""
     copy(pristine, data)
     return data
 
@@ -157,7 +157,7 @@ def give_up_at(*values):
 
 @pytest.fixture
 def make_server() -> Iterator[Callable[..., EmbeddedServer]]:
-    """Make servers that are stopped after the test."""
+    """Provide a factory for servers that are stopped after the test."""
     with contextlib.ExitStack() as stack:
 
         def make(folder, **options):
@@ -170,7 +170,7 @@ def make_server() -> Iterator[Callable[..., EmbeddedServer]]:
 
 @pytest.fixture(scope="package")
 def shared() -> Iterator[EmbeddedServer]:
-    """A running server, with the product's settings, for tests that only look at it."""
+    """Provide a running server with production settings, for read-only tests."""
     with data_folder() as folder:
         server = EmbeddedServer(folder)
         server.start()
@@ -182,9 +182,9 @@ def shared() -> Iterator[EmbeddedServer]:
 def holder(
     folder: Path, *, before: Sequence[str] = (), user: OtherUser | None = None
 ) -> Iterator[subprocess.Popen[str]]:
-    """Another process that runs the server of that folder; it is up when this returns, and is killed after.
+    """Run the directory's server from another process. Yield once the server is up, and kill that process on exit.
 
-    `before` is a command that runs the one after it.
+    `before` is a wrapper command, such as `setpriv`.
     """
     process = subprocess.Popen(
         [*before, user.python if user else sys.executable, "-c", HOLDER, str(folder)],
@@ -205,7 +205,7 @@ def holder(
 
 
 async def fetch(dsn: str, statement: str) -> list[tuple[object, ...]]:
-    """Run one statement over a connection of its own."""
+    """Run one statement on a new connection."""
     connection = await asyncpg.connect(dsn)
     try:
         return [tuple(row) for row in await connection.fetch(statement)]
@@ -214,12 +214,12 @@ async def fetch(dsn: str, statement: str) -> list[tuple[object, ...]]:
 
 
 def rows(dsn: str, statement: str) -> list[tuple[object, ...]]:
-    """The same where no loop runs."""
+    """Run `fetch` from synchronous code."""
     return asyncio.run(fetch(dsn, statement))
 
 
 def interpreters() -> Iterator[str]:
-    """Interpreters that an ordinary user may be able to run: the one of the tests may be in root's own folder."""
+    """Yield candidate interpreters for an ordinary user, who may not be able to read the current one."""
     yield sys.executable
     for name in ("python3.13", "python3.12", "python3.11", "python3"):
         if (found := shutil.which(name, path="/usr/local/bin:/usr/bin")) is not None:
@@ -228,7 +228,7 @@ def interpreters() -> Iterator[str]:
 
 @pytest.fixture
 def nobody() -> OtherUser:
-    """An ordinary user with an interpreter that it can run and Relay's code that it can read."""
+    """Provide an ordinary user who can run Relay's code, or skip the test."""
     entry = pwd.getpwnam("nobody")
     packages = [Path(relay.__file__).parents[1], find_programs().folder.parents[2]]
     check = "import sys, relay.tools.embedded; sys.exit(sys.version_info < (3, 11))"

@@ -1,4 +1,4 @@
-"""From nothing to a server that answers, and back."""
+"""Tests for creating, starting and stopping an embedded server."""
 
 from __future__ import annotations
 
@@ -99,7 +99,7 @@ def test_a_signal_from_the_terminal_does_not_reach_the_server(shared: EmbeddedSe
         pytest.param('it\'s "größe" 50% #1 back\\slash', id="special-characters"),
         "a,b",
         pytest.param("x" * 120, id="long"),
-        # A single such character may still allow a socket in the directory, which a mixture of them does not.
+        # One special character may still allow a socket in the directory, whereas the combination does not.
         *(
             pytest.param(name, marks=pytest.mark.slow)
             for name in ("with space", "größe", "it's", "50% #1", 'say "hi"', "back\\slash")

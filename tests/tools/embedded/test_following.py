@@ -1,4 +1,4 @@
-"""Which standby has the most, and when one that does not follow is helped: judgements without a server."""
+"""Tests for choosing the standby to promote and for recovering a stalled standby. No server is needed."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def test_a_standby_that_moves_is_left_alone() -> None:
     assert remedies == {Remedy.NONE}
 
 
-@pytest.mark.parametrize("place", ["0/1", None], ids=["it stands still", "it says nothing"])
+@pytest.mark.parametrize("place", ["0/1", None], ids=["stalled", "unresponsive"])
 def test_a_standby_that_stands_still_is_started_anew_and_then_copied_anew(place: str | None) -> None:
     patience = Patience(STANDSTILL_SECONDS)
     soon, late, later = STANDSTILL_SECONDS - 1, STANDSTILL_SECONDS, 2 * STANDSTILL_SECONDS

@@ -1,4 +1,4 @@
-"""Several Relay processes on one folder."""
+"""Tests for several Relay processes that use one data directory."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def test_of_several_starts_at_once_one_wins_and_the_others_are_told_who(used: Pa
         for _ in range(3)
     ]
     try:
-        # A loser ends by itself; the winner goes on until its input ends.
+        # The losers exit on their own. The winner runs until its stdin is closed.
         first_lines = [start.stdout.readline() for start in starts if start.stdout is not None]
         (winner,) = [start for start, line in zip(starts, first_lines, strict=True) if line.startswith("up ")]
         losers = [start for start in starts if start is not winner]

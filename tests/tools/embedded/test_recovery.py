@@ -1,4 +1,4 @@
-"""Starts after something was killed at a bad moment."""
+"""Tests for starting after a crash or an interruption."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ ENDLESS = "SELECT count(*) FROM generate_series(1, 1000000000000)"
 
 @contextlib.contextmanager
 def stranger(cluster: Path) -> Iterator[subprocess.Popen[bytes]]:
-    """Some other process of the same user as the server's."""
+    """Run an unrelated process as the server's user."""
     owner = cluster.stat()
     process = subprocess.Popen(
         ["sleep", "600"], user=owner.st_uid, group=owner.st_gid, extra_groups=[] if os.geteuid() == 0 else None
@@ -42,7 +42,7 @@ def stranger(cluster: Path) -> Iterator[subprocess.Popen[bytes]]:
 
 
 def kill(server: EmbeddedServer) -> None:
-    """Kill the server and let go of it, as a Relay process does that is killed with it."""
+    """Kill the server and release its lock, as if Relay had been killed with it."""
     os.kill(server.pid, signal.SIGKILL)
     assert wait_until(lambda: look_up(server.pid) is None, READY_SECONDS)
     server.stop()
@@ -155,7 +155,7 @@ async def test_a_server_that_stops_while_relay_starts_is_waited_for(used: Path, 
         relay.wait()
     client = await asyncpg.connect(address)
     pid = int((used / "pg" / "r1" / "postmaster.pid").read_text().splitlines()[0])
-    os.kill(pid, signal.SIGTERM)  # it waits for the client, and takes no new ones meanwhile
+    os.kill(pid, signal.SIGTERM)  # The server now waits for the client and rejects new connections.
     assert wait_until(lambda: "stopping" in (used / "pg" / "r1" / "postmaster.pid").read_text(), READY_SECONDS)
     server = make_server(used)
     server.start()
@@ -167,12 +167,13 @@ async def test_a_server_that_stops_while_relay_starts_is_waited_for(used: Path, 
 INTERRUPTED = """
 import os, signal, sys
 from pathlib import Path
-from relay.tools.embedded import EmbeddedServer, cluster
+from relay.tools.embedded import EmbeddedServer
+from relay.tools.embedded.postgres import data_directory
 
 def killed(*_):
     os.kill(os.getpid(), signal.SIGKILL)
 
-setattr(cluster, sys.argv[2], killed)
+setattr(data_directory, sys.argv[2], killed)
 EmbeddedServer(Path(sys.argv[1])).start()
 """
 
@@ -241,7 +242,7 @@ def test_the_making_of_a_database_can_be_given_up_and_leaves_nothing(data: Path,
 
 @contextlib.contextmanager
 def server_started_by_hand(cluster: Path) -> Iterator[subprocess.Popen[bytes]]:
-    """A process that looks like a server without a folder among its words, and whose number the folder's file has."""
+    """Run a fake server whose PID is in the PID file and whose arguments name no data directory."""
     owner = cluster.stat()
     process = subprocess.Popen(["postgres", "600"], executable="sleep", cwd="/", user=owner.st_uid, group=owner.st_gid)
     with process:

@@ -1,4 +1,4 @@
-"""Folders that cannot hold a database, and servers that do not come up: each is told in words."""
+"""Tests for the errors from unusable data directories and failed starts."""
 
 from __future__ import annotations
 

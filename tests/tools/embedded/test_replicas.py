@@ -1,4 +1,4 @@
-"""Three servers that hold one database: they follow one another, and are one address."""
+"""Tests for a primary and two standbys that share one connection string."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ STREAMING = """
 
 @pytest.fixture(scope="module")
 def three(pristine_three) -> Iterator[Path]:
-    """The folder of three running servers, for tests that only look at them or write a little."""
+    """Provide the directory of three running servers, for tests that do not disrupt them."""
     with data_folder() as folder:
         copy(pristine_three, folder)
         servers = EmbeddedReplicas(folder, 3, quorum=2)
@@ -69,7 +69,7 @@ async def test_a_commit_waits_for_one_of_the_two(three: Path) -> None:
 
 @contextlib.contextmanager
 def frozen_receivers(folder: Path, *names: str) -> Iterator[None]:
-    """Have these standbys hear nothing and say nothing; shorter than the primary's patience with them."""
+    """Freeze these standbys' WAL receivers. Keep the block shorter than the primary's replication timeout."""
     pids = [receiver_of(pid_of(folder, name)) for name in names]
     for pid in pids:
         os.kill(pid, signal.SIGSTOP)
@@ -116,7 +116,7 @@ def test_no_password_is_on_a_command_line_in_a_log_or_in_a_file_for_others(three
 def content(path: Path) -> bytes:
     try:
         return path.read_bytes()
-    except OSError:  # it ended or went meanwhile, or is a folder or a socket
+    except OSError:  # The process or file is gone, or the path is a directory or socket.
         return b""
 
 

@@ -1,4 +1,4 @@
-"""Three servers of which some die, vanish, or do not follow: what was committed stays, and all three come back."""
+"""Tests that three servers recover from crashes, lost directories and stalls without losing committed data."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def address(folder: Path) -> str:
 
 
 def write(folder: Path) -> None:
-    """Add the next number; whoever returns from here has it confirmed."""
+    """Insert the next number and wait until the commit is confirmed."""
     rows(address(folder), "INSERT INTO kept SELECT count(*) + 1 FROM kept")
 
 
@@ -65,7 +65,7 @@ def pid_of(folder: Path, name: str) -> int:
 
 
 def kill(folder: Path, *names: str) -> None:
-    """Kill these servers at one moment."""
+    """Kill these servers simultaneously."""
     pids = [pid_of(folder, name) for name in names]
     for pid in pids:
         os.kill(pid, signal.SIGKILL)
@@ -73,7 +73,7 @@ def kill(folder: Path, *names: str) -> None:
 
 
 def remove(folder: Path, name: str) -> None:
-    """Remove a data folder, its server alive or not; a live one may put something there meanwhile."""
+    """Remove a data directory. Rename it first, because a running server may still write to it."""
     cluster = Layout(folder, name).cluster
     cluster.rename(cluster.with_name("removed"))
     shutil.rmtree(cluster.with_name("removed"), ignore_errors=True)
@@ -85,7 +85,7 @@ def primary_of(folder: Path) -> list[str]:
 
 
 def all_stream(folder: Path, servers: EmbeddedReplicas, told: list[str] | None = None) -> bool:
-    """Whether, looked after, two standbys stream in the end."""
+    """Repair the servers repeatedly and return whether two standbys are streaming before the timeout."""
 
     def look() -> bool:
         well = servers.mend((told if told is not None else []).append)
@@ -150,7 +150,7 @@ def test_when_the_primary_s_folder_is_gone_the_furthest_takes_over_and_the_other
 ) -> None:
     before = address(folder)
     kill(folder, behind)
-    write(folder)  # confirmed by the other one alone
+    write(folder)  # Only the other standby confirms this write.
     old_primary = pid_of(folder, "r1")
     remove(folder, "r1")
     assert all_stream(folder, servers)
@@ -358,7 +358,7 @@ servers.stop()
 
 
 def holder(folder: Path, user: OtherUser | None = None) -> subprocess.Popen[str]:
-    """Another process that runs the three servers."""
+    """Run the three servers from another process."""
     return subprocess.Popen(
         [user.python if user else sys.executable, "-c", HOLDER, str(folder)],
         stdin=subprocess.PIPE,

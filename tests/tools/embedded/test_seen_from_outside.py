@@ -1,4 +1,4 @@
-"""What is read from files and from the table of processes: pure judgements, and the log."""
+"""Tests for PID files, process lookup, generated settings and the server log. No server is needed."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def test_a_server_that_was_started_by_hand_is_not_declared_dead(tmp_path: Path, 
 def test_a_dead_process_that_nobody_collected_is_no_process() -> None:
     with subprocess.Popen([sys.executable, "-c", ""]) as child:
         assert wait_until(lambda: look_up(child.pid) is None, 30.0)
-        os.kill(child.pid, 0)  # its number is still taken
+        os.kill(child.pid, 0)  # The zombie still holds its PID.
 
 
 def test_our_own_process_is_found_with_its_arguments() -> None:
@@ -161,7 +161,7 @@ def test_a_log_that_grew_too_long_is_cut_and_its_last_part_kept(tmp_path: Path) 
 def test_a_log_that_cannot_be_copied_is_cut_all_the_same(tmp_path: Path) -> None:
     file = grown(tmp_path)
     older = tmp_path / "r1.log.1"
-    older.symlink_to("/dev/full")  # every write fails as on a full disk
+    older.symlink_to("/dev/full")  # Every write fails as it would on a full disk.
     file.trim()
     assert file.size() == 0
     assert not older.is_symlink()

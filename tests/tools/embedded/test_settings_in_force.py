@@ -1,4 +1,4 @@
-"""What the running server says about its own settings."""
+"""Tests for the running server's effective settings."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The server that the other rooms' tests run on."""
+"""Tests for the temporary server that the other tests use."""
 
 from __future__ import annotations
 

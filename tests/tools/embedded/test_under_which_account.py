@@ -1,4 +1,8 @@
-"""Root starts the server as somebody else, with no more power than that takes, and changes no permissions for it."""
+"""Tests for the account that runs the server.
+
+Root runs it as an unprivileged user with minimal capabilities and does not change the permissions of parent
+directories.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +33,7 @@ Make = Callable[..., EmbeddedServer]
 
 READ_ANYWHERE = 1 << 2  # CAP_DAC_READ_SEARCH
 ACCESS_ANYWHERE = 1 << 1  # CAP_DAC_OVERRIDE
-# What Docker leaves to root in a container unless it is told otherwise.
+# The capabilities that Docker gives root by default.
 DOCKER = (
     "-all,+chown,+dac_override,+fsetid,+fowner,+mknod,+net_raw,+setgid,+setuid,+setfcap,+setpcap,"
     "+net_bind_service,+sys_chroot,+kill,+audit_write"
@@ -37,13 +41,13 @@ DOCKER = (
 
 
 def status_of(pid: int) -> dict[str, str]:
-    """What the system tells about a process: its users, groups and capabilities among it."""
+    """Return the process's status fields, including its users, groups and capabilities."""
     lines = Path(f"/proc/{pid}/status").read_text().splitlines()
     return {name: value.strip() for name, _, value in (line.partition(":") for line in lines)}
 
 
 def folders_above(path: Path) -> dict[Path, tuple[int, int, int]]:
-    """Owner and permissions of every folder above."""
+    """Return the owner, group and mode of every parent directory."""
     facts = {folder: folder.stat() for folder in path.parents}
     return {folder: (fact.st_uid, fact.st_gid, fact.st_mode) for folder, fact in facts.items()}
 
@@ -102,7 +106,7 @@ def test_where_root_has_only_what_a_container_leaves_it_the_server_still_runs(us
 
 @pytest.fixture
 def closed_programs(tmp_path: Path) -> Programs:
-    """PostgreSQL's programs in a folder that is closed to others."""
+    """Copy PostgreSQL's programs into a directory that other users cannot enter."""
     wheel = find_programs()
     root = wheel.folder.parents[2]
     closed = tmp_path / "closed"
@@ -130,7 +134,7 @@ async def test_the_programs_may_be_behind_a_closed_folder(
 def test_the_folder_in_the_way_is_named_where_nothing_helps(
     data: Path, make_server: Make, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    monkeypatch.setenv("PATH", str(tmp_path))  # so there is no setpriv
+    monkeypatch.setenv("PATH", str(tmp_path))  # This hides setpriv.
     with pytest.raises(NoUsableAccount, match=rf"(?s)(?=.*{data.parent}(?![\w/]))(?=.*setpriv)"):
         make_server(data).start()
 
@@ -205,8 +209,9 @@ def test_a_user_without_a_name_is_told_what_initdb_asks_for(data: Path, monkeypa
 
 @pytest.fixture
 def folders(tmp_path: Path) -> Iterator[tuple[Path, Path]]:
-    """A folder in a folder, open again after the test: a closed one that stays is in the way of pytest's own clean-up,
-    and so of every later run of an ordinary user.
+    """Provide two nested directories and restore their permissions afterward.
+
+    An inaccessible directory would break pytest's cleanup in later runs by an ordinary user.
     """
     outer, inner = tmp_path / "outer", tmp_path / "outer" / "inner"
     inner.mkdir(parents=True)

@@ -1,4 +1,4 @@
-"""Who can reach the database, and what guards its password."""
+"""Tests for database authentication and password storage."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A report of `make bench` that reaches all that is wanted, and others that differ in one thing."""
+"""A `make bench` report that meets every target, and helpers that vary it."""
 
 from __future__ import annotations
 
@@ -28,16 +28,16 @@ REPORT = Report(
 )
 
 
-def with_load(**others: Any) -> Report:  # whatever a load may be
-    """The report with a load of which something else came."""
+def with_load(**others: Any) -> Report:
+    """Return the report with these steady-load results changed."""
     return replace(REPORT, sustained=Sustained(replace(STEADY, **others), COST))
 
 
-def with_drain(**others: Any) -> Report:  # as above
-    """The report with a drain of which something else came."""
+def with_drain(**others: Any) -> Report:
+    """Return the report with these drain results changed."""
     return replace(REPORT, drain=replace(DRAIN, **others))
 
 
 def with_cost(wal_bytes: float = COST.wal_bytes, commits: float = COST.commits, **us: float) -> Report:
-    """The report with a load that cost something else."""
+    """Return the report with these costs changed."""
     return replace(REPORT, sustained=Sustained(STEADY, Cost({**COST.us, **us}, wal_bytes, commits)))

@@ -1,4 +1,4 @@
-"""Claims about what processes cost: whose time is counted, and as what."""
+"""Tests for measuring the CPU time of processes."""
 
 from __future__ import annotations
 

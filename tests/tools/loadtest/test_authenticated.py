@@ -1,4 +1,4 @@
-"""Claims about posts that prove whose they are."""
+"""Tests for authenticating load-test requests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about the report of `make bench`: what is judged, and that names which programs read have stayed."""
+"""Tests for the verdicts and JSON field names of the `make bench` report."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ RATE, CPU, ACCEPTED, P99, BACKLOG, LOST = (each.name for each in targets(REPORT)
 
 
 def missed(report: Report) -> list[str]:
-    """The targets that this report misses."""
+    """Return the names of the targets that this report misses."""
     return [each.name for each in targets(report) if not each.met]
 
 

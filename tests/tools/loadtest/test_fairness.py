@@ -1,4 +1,4 @@
-"""Claims about the report on fairness: what is compared, and what the target's verdict says."""
+"""Tests for the fairness report's ratios and verdict."""
 
 from __future__ import annotations
 

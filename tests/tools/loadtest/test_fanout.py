@@ -1,4 +1,4 @@
-"""Claims about the report on fan-out: what is compared, and what the target's verdict says."""
+"""Tests for the fan-out report's ratios and verdict."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ PLAN = Plan(endpoints=1_000, events=20, workers=4, rounds=3)
 
 
 def report(*shared: tuple[float, float]) -> Report:
-    """Rounds in which a shared receipt took so long on the clock and of the processor, an own one 100 of each."""
+    """Build a report from each round's (wall time, CPU time) for shared receipts. Unshared ones take 100 of each."""
     own = Cost(100.0, 60.0, 40.0)
     return Report(PLAN, tuple(Round(own, Cost(clock, 60.0, processor - 60.0)) for clock, processor in shared))
 

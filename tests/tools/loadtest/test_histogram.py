@@ -1,4 +1,4 @@
-"""Claims about histograms of times, also that they are HdrHistogram's: its Python implementation wrote three."""
+"""Tests for latency histograms. The reference encodings come from HdrHistogram's Python implementation."""
 
 from __future__ import annotations
 
@@ -88,13 +88,13 @@ def test_what_is_out_of_range_counts_at_its_end() -> None:
 
 
 def torn() -> str:
-    """A histogram whose counts end within a number."""
+    """Return a histogram whose counts end in the middle of a varint."""
     inner = zlib.decompress(base64.b64decode(SPREAD)[8:])
     return packed(inner[:4] + (len(inner) - 40 + 1).to_bytes(4, "big") + inner[8:] + b"\x80")
 
 
 def overfull() -> str:
-    """A histogram with a count behind the last place: thirty thousand zeros come first."""
+    """Return a histogram with a count past the last bucket, after 30,000 zeros."""
     inner = zlib.decompress(base64.b64decode(NONE)[8:])
     counts = b"\xdf\xd4\x03\x02"
     return packed(inner[:4] + len(counts).to_bytes(4, "big") + inner[8:40] + counts)

@@ -1,4 +1,4 @@
-"""Claims about memory: what counts as growth."""
+"""Tests for measuring memory use and growth."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def test_memory_that_was_never_looked_at_is_not_judged() -> None:
 
 
 def test_what_children_take_counts() -> None:
-    """Below a shell of its own: below this process are the servers of other tests, which grow and shrink."""
+    """Measure a separate shell, because this process's children include other tests' servers."""
     hold = "import sys; held = bytearray(b'x' * 60_000_000); print('holds', flush=True); sys.stdin.read()"
     with subprocess.Popen(
         ["/bin/sh", "-c", '"$@"; exit', "sh", sys.executable, "-c", hold],

@@ -1,4 +1,4 @@
-"""Claims about the events that a load posts."""
+"""Tests for the event bodies that the load generator posts."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims about the load generator's connections: each post is told of once, whatever becomes of it."""
+"""Tests that the load generator's HTTP client reports exactly one result for each request."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ Serve = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
 
 class Told:
-    """What was told of posts."""
+    """A result callback that records its calls."""
 
     def __init__(self) -> None:
         self.of: list[tuple[int, str, bytes]] = []
@@ -30,7 +30,7 @@ class Told:
         self._news.set()
 
     async def until(self, number: int) -> list[tuple[int, str, bytes]]:
-        """All of it in the order of places, once there is so much."""
+        """Wait for `number` results and return them in request order."""
         async with asyncio.timeout(PROMPT):
             while len(self.of) < number:
                 self._news.clear()
@@ -39,7 +39,7 @@ class Told:
 
 
 class Server:
-    """A server of a test's making, with the number of connections it was asked for."""
+    """A server that runs the test's handler and counts connections."""
 
     def __init__(self, serve: Serve) -> None:
         self._serve = serve
@@ -58,7 +58,7 @@ class Server:
 
 @asynccontextmanager
 async def posting(serve: Serve, **options: int) -> AsyncIterator[tuple[Poster, Told, Server]]:
-    """A poster before such a server."""
+    """Start a server with this handler and create a client for it."""
     server, told = Server(serve), Told()
     listening = await asyncio.start_server(server, "127.0.0.1", 0)
     server.url = f"http://127.0.0.1:{listening.sockets[0].getsockname()[1]}/v1/events"
@@ -197,7 +197,7 @@ async def test_a_bug_of_whoever_hears_of_an_answer_is_no_other_posts_fault() -> 
 
 async def test_what_gets_no_connection_in_time_is_given_up() -> None:
     async def serve(_: asyncio.StreamReader, __: asyncio.StreamWriter) -> None:
-        raise AssertionError("nobody connects")
+        raise AssertionError("unexpected connection")
 
     async with posting(serve, connections=0) as (made, told, server):
         before = time.monotonic()

@@ -1,4 +1,4 @@
-"""Claims about the report on a quorum's cost: what is compared, and what the target's verdict says."""
+"""Tests for the quorum report's ratios and verdict."""
 
 import json
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Claims about what the receivers of a load do."""
+"""Tests for configuring receiver behavior in a load test."""
 
 from __future__ import annotations
 

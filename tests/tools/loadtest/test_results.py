@@ -1,4 +1,4 @@
-"""Claims about result files."""
+"""Tests for writing result files."""
 
 from __future__ import annotations
 

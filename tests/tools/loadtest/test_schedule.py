@@ -1,4 +1,4 @@
-"""Claims about when posts are due."""
+"""Tests for the load generator's request schedule."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def test_arrivals_by_chance_come_at_the_wanted_rate_in_order() -> None:
 
 
 def test_arrivals_by_chance_are_unevenly_spread_as_those_of_independent_senders_are() -> None:
-    """Of a Poisson process the distances vary as much as they are long; the share of short ones is known."""
+    """Gaps in a Poisson process are exponentially distributed, so the share of short ones is known."""
     drawn = times(Schedule(100, 20_000, Arrivals.POISSON, seed=7))
     short = sum(later - earlier < 0.001 for earlier, later in pairwise(drawn)) / len(drawn)
     assert short == pytest.approx(1 - math.exp(-0.1), rel=0.1)

@@ -1,4 +1,4 @@
-"""Claims about the sink, as the process that it is."""
+"""Tests for the load-test sink, run as a real process."""
 
 import json
 import os
@@ -24,7 +24,7 @@ OK = b"\r\n\r\nok"
 
 @dataclass
 class Sink:
-    """A sink that runs; `line` reads what it prints next, with a deadline."""
+    """A running sink process. `line` reads its next line of output, with a timeout."""
 
     process: subprocess.Popen[bytes]
     port: int = 0
@@ -33,7 +33,7 @@ class Sink:
         assert self.process.stdout is not None
         with selectors.DefaultSelector() as selector:
             selector.register(self.process.stdout, selectors.EVENT_READ)
-            assert selector.select(WITHIN), "the sink says nothing"
+            assert selector.select(WITHIN), "the sink printed nothing"
         printed: dict[str, float] = json.loads(self.process.stdout.readline())
         return printed
 
@@ -65,7 +65,7 @@ def running(*options: str) -> Iterator[Sink]:
 
 @pytest.fixture(scope="module")
 def shared_sink() -> Iterator[Sink]:
-    """For tests that neither stop the sink nor read its counts."""
+    """Provide a sink for tests that neither stop it nor read its counts."""
     with running() as started:
         yield started
 
@@ -170,13 +170,13 @@ def test_a_request_for_another_protocol_is_answered_in_this_one(shared_sink: Sin
 
 
 def test_a_client_that_reads_nothing_is_not_served_without_end(sink: Sink) -> None:
-    """What the sink may owe is bounded by its buffers: at some point it takes no more requests."""
+    """The sink stops reading requests once its write buffers are full."""
     with sink.connect() as connection:
         connection.setblocking(False)
         block, sent, deadline = request() * 1000, 0, time.monotonic() + WITHIN
         blocked_since = None
         while blocked_since is None or time.monotonic() - blocked_since < 0.3:
-            assert time.monotonic() < deadline, f"{sent} bytes taken and no end"
+            assert time.monotonic() < deadline, f"the sink accepted {sent} bytes without blocking"
             try:
                 sent += connection.send(block)
                 blocked_since = None
@@ -275,7 +275,7 @@ def test_an_address_that_is_none_is_wrong_usage(bind: str) -> None:
 
 
 def sent(connection: socket.socket, number: int) -> list[int]:
-    """The statuses of so many requests, each with a delivery id of its own, one after the other."""
+    """Send `number` requests in sequence, each with its own delivery ID, and return their statuses."""
     statuses = []
     for each in range(number):
         connection.sendall(request(b"{}", b"Relay-Delivery-Id: " + str(uuid.UUID(int=each)).encode()))
@@ -342,6 +342,6 @@ def test_who_goes_before_a_slow_answer_was_not_delivered_to(tmp_path: Path) -> N
             connection.sendall(request(b"", b"Relay-Delivery-Id: " + str(uuid.UUID(int=1)).encode()))
         deadline = time.monotonic() + WITHIN
         while sink.counts()["cut"] < 1:
-            assert time.monotonic() < deadline, "nothing was cut"
+            assert time.monotonic() < deadline, "the sink did not count the disconnect"
         counts = sink.end()
     assert (counts["requests"], counts["cut"], counts["recorded"]) == (1, 1, 0)

@@ -1,4 +1,4 @@
-"""Claims about a steady load: what it is made of, what counts as lost, and a short one from end to end."""
+"""Tests for the steady load test: its options, loss accounting and a short end-to-end run."""
 
 from __future__ import annotations
 
@@ -119,12 +119,12 @@ def recorded(folder: Path, *arrivals: tuple[str, float]) -> Path:
 @pytest.mark.parametrize(
     ("owed", "undeliverable", "all_owed", "lost", "still_owed"),
     [
-        (0, 0, True, 1, 0),  # one of three has not arrived, and nobody owes it
-        (1, 0, True, 1, 1),  # it will yet arrive
-        (5, 5, True, 1, 0),  # what is owed is for dead endpoints
+        (0, 0, True, 1, 0),  # One of three is missing and not pending.
+        (1, 0, True, 1, 1),  # The missing one is still pending.
+        (5, 5, True, 1, 0),  # All pending deliveries are for dead endpoints.
         (6, 5, True, 1, 1),
-        (3, 5, True, 3, 0),  # of what dead endpoints were to get two are not even owed
-        (0, 0, False, 1, 0),  # who else is owed something is not asked
+        (3, 5, True, 3, 0),  # Two deliveries for dead endpoints are also missing from the backlog.
+        (0, 0, False, 1, 0),  # The backlog is ignored when it may include other deliveries.
     ],
 )
 def test_what_is_neither_delivered_nor_owed_is_lost(
@@ -162,7 +162,7 @@ def test_the_command_fails_with_a_sentence_where_something_is_lost_and_still_tel
 
 @pytest.fixture(scope="module")
 def measured(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
-    """A load of everything at once, as its result file has it."""
+    """Run a load that combines several options and return its result file."""
     path = tmp_path_factory.mktemp("results") / "mixed.json"
     groups = ("--endpoints", "6", "--fan-out", "3", "--dead", "0.34", "--arrivals", "poisson")
     mix = ("--fail", "0.05", "--slow", "0.05:0.3", "--payload-bytes", "100", "--payload-bytes", "20000")

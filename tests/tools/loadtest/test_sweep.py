@@ -1,4 +1,4 @@
-"""Claims about the sweep: what is measured, what is kept of it, what is advised, and a short one from end to end."""
+"""Tests for the tuning sweep: its steps, results, advice and a short end-to-end run."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def steady(load: Load) -> Steady:
 
 
 def made(rates: dict[str, float], again: float) -> Sweep:
-    """A sweep that drained so fast: by the knob and its value; what all are compared with drained 1,000/s at first."""
+    """Build a sweep from drain rates keyed by "knob=value". The base drains 1,000/s first and `again` on repeats."""
     sweep = Sweep(PLAN, QUIET, steps=len(steps(PLAN)), seconds=60.0)
     for step in steps(PLAN):
         if step.rate:
@@ -207,11 +207,11 @@ def test_a_page_without_the_part_is_refused(tmp_path: Path) -> None:
 
 
 def drawing(drawn: str) -> ET.Element:
-    return ET.fromstring(drawn)  # noqa: S314 - our own drawing
+    return ET.fromstring(drawn)  # noqa: S314 - the SVG comes from our own code
 
 
 def inside(drawn: str) -> list[tuple[float, float]]:
-    """Where everything in a plot is; the plot must be one."""
+    """Return the coordinates of every element in the SVG."""
     root = drawing(drawn)
     found = []
     for each in root.iter():
@@ -270,7 +270,7 @@ def test_a_short_sweep_measures_and_writes_page_plots_and_result(tmp_path: Path)
 def test_an_interrupt_keeps_what_was_measured(tmp_path: Path) -> None:
     page, result = tmp_path / "page.md", tmp_path / "sweep.json"
     page.write_text(PAGE)
-    folder = Path(tempfile.mkdtemp())  # not below tmp_path: its sockets' paths would be too long
+    folder = Path(tempfile.mkdtemp())  # Socket paths under tmp_path would be too long.
     ours, its = pty.openpty()
     words = ("--knob", "pool", "--seconds", "0", "--page", str(page), "--output", str(result))
     environ = {**os.environ, "TMPDIR": str(folder)}
@@ -288,7 +288,7 @@ def test_an_interrupt_keeps_what_was_measured(tmp_path: Path) -> None:
     assert kept.measured[0].drained.rate > 0
     assert read(out) == kept
     assert page.read_text() == PAGE.replace("old\n", part(kept, "page"))
-    folder.rmdir()  # which must be empty
+    folder.rmdir()  # This fails if the sweep left files behind.
 
 
 INTERRUPTED = """
@@ -305,7 +305,7 @@ except KeyboardInterrupt:
 
 
 def test_an_interrupt_waits_for_the_end_of_what_must_not_be_interrupted() -> None:
-    """In a process of its own: here another thread may take the signal."""
+    """Use a subprocess, because another thread in this process could receive the signal."""
     done = subprocess.run([sys.executable, "-c", INTERRUPTED], capture_output=True, text=True, timeout=120, check=True)
     assert done.stdout.split("\n") == ["all of it", "interrupted", ""]
 

@@ -1,4 +1,4 @@
-"""Claims about the look at a load: which samples make its costs."""
+"""Tests for selecting the samples that determine a load's cost."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from relay.tools.loadtest.measurement.cpu import Spent
 
 
 def sample(at: float, *, posting: bool = False, owed: int = 0) -> Sample:
-    """A sample of that second, at which everybody has spent as much as the clock shows."""
+    """Return a sample at time `at` whose usage is proportional to that time."""
     return Sample(Spent(at, {"gateway": at}, Log(int(at) * 1_000, int(at) * 10)), owed, posting)
 
 

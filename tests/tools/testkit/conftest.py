@@ -1,4 +1,4 @@
-"""A receiver for the tests of the receiver, and a way to speak to it byte by byte."""
+"""Fixtures for the test receiver, with HTTP and raw socket clients."""
 
 import socket
 import time
@@ -15,13 +15,13 @@ WITHIN = 60.0
 
 @pytest.fixture
 def clock() -> Callable[[], float]:
-    """The receiver's clock. A module may override it."""
+    """Provide the receiver's clock. A module may override this fixture."""
     return time.time
 
 
 @pytest.fixture
 def receiver(clock: Callable[[], float]) -> Iterator[Receiver]:
-    """A fresh receiver on a free port."""
+    """Start a receiver on a free port."""
     with Receiver(clock=clock) as running:
         yield running
 
@@ -32,13 +32,13 @@ def client_of(receiver: Receiver) -> httpx.Client:
 
 @pytest.fixture
 def client(receiver: Receiver) -> Iterator[httpx.Client]:
-    """An HTTP client whose relative urls are the receiver's; it follows no redirects."""
+    """Provide an HTTP client for the receiver that does not follow redirects."""
     with client_of(receiver) as opened:
         yield opened
 
 
 @pytest.fixture
 def connection(receiver: Receiver) -> Iterator[socket.socket]:
-    """A connection to the receiver on which nothing has been sent yet."""
+    """Open a raw connection to the receiver."""
     with socket.create_connection(("127.0.0.1", receiver.port), timeout=WITHIN) as opened:
         yield opened

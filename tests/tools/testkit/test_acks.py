@@ -1,4 +1,4 @@
-"""Claims about explicit acks, with a server in Relay's place that notes each call and answers as it is told."""
+"""Tests for explicit acks, using a fake Relay that records each call."""
 
 import asyncio
 import json
@@ -19,7 +19,7 @@ WITHIN = 60.0
 
 @dataclass
 class Relay:
-    """Takes acks on a real socket: the raw calls, and the statuses with which to answer them (then 200)."""
+    """A server that records raw ack requests and responds with `statuses`, then with 200."""
 
     statuses: list[int] = field(default_factory=list)
     calls: list[bytes] = field(default_factory=list)

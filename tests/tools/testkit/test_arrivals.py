@@ -1,4 +1,4 @@
-"""Claims about the record of what arrived."""
+"""Tests for the receiver's log of incoming requests."""
 
 import hashlib
 

@@ -1,4 +1,4 @@
-"""Claims about the fakes of chat services: they say no where the real ones do, in their words, and forget tokens."""
+"""Tests that the fake Telegram and Discord APIs return the real services' errors and do not store tokens."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ ROCKET = "\U0001f680"
 
 @pytest.fixture
 def clock():
-    """A clock that stands still, so that no rate-limit window passes during a test."""
+    """Freeze the clock so that no rate-limit window ends during a test."""
     return lambda: 1_764_474_000.0
 
 

@@ -1,4 +1,4 @@
-"""Claims about what the receiver tells of itself: `/received`, `/secret`, and what `/verify` makes of it."""
+"""Tests for the receiver's `/received`, `/secret` and `/verify` routes."""
 
 import hashlib
 import hmac
@@ -158,7 +158,7 @@ def test_deliveries_are_answered_while_a_long_record_is_read(
 ) -> None:
     for _ in range(300):
         client.post("/ok", headers={"X-Padding": "x" * 4000})
-    # Over a megabyte, of which this reader takes nothing yet.
+    # The response is over a megabyte, and this client does not read it yet.
     connection.sendall(b"GET /received HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n")
     assert client.post("/ok").status_code == 200
     received = b""

@@ -1,4 +1,4 @@
-"""Claims about which secrets count for which path."""
+"""Tests for which signing secrets apply to which path."""
 
 from relay.domain.auth.secret import Secret
 from relay.tools.testkit.keyring import EVERYONE, NAMES, SECRETS_PER_NAME, Keyring, Taught

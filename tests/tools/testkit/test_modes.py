@@ -1,4 +1,4 @@
-"""Claims about what each mode decides, without a connection."""
+"""Tests for each receiver mode's decision, without a connection."""
 
 import json
 from collections.abc import Callable

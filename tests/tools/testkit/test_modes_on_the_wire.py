@@ -1,4 +1,4 @@
-"""Claims about what another program sees on its connection, mode by mode."""
+"""Tests for what a client sees on the connection in each receiver mode."""
 
 import gzip
 import http.client
@@ -34,7 +34,7 @@ def read_until_reset(connection: socket.socket) -> bytes:
             piece = connection.recv(65536)
         except ConnectionResetError:
             return received
-        assert piece, "the connection was closed in good order"
+        assert piece, "the connection was closed without a reset"
         received += piece
 
 
@@ -90,7 +90,7 @@ def test_trickle_says_200_and_then_drips_for_ever(connection: socket.socket) -> 
 
     assert read_until(connection, b"\r\n\r\n").startswith(b"HTTP/1.1 200 ")
     assert read_until(connection, b"1\r\n.\r\n" * 2).count(b".") >= 2
-    # Twenty drops more, and still no last chunk.
+    # Twenty more chunks arrive without the terminating one.
     dripped = b""
     while dripped.count(b".") < 20:
         dripped += connection.recv(65536)

@@ -1,4 +1,4 @@
-"""Claims about what `/verify` lets pass. The vendors' own libraries, and published examples, do the signing."""
+"""Tests for `/verify`. Signatures come from the vendors' own libraries and published examples."""
 
 import base64
 import datetime as dt
@@ -123,7 +123,7 @@ def test_what_relay_itself_signs_passes_under_either_secret_of_a_rotation(profil
     } | {b"relay-delivery-id": DELIVERY}
 
     assert reason(headers, secrets=(SECRET,)) is None
-    # GitHub's header has room for one signature: the newest.
+    # GitHub's header holds only one signature, made with the newest secret.
     old = RefusalReason.SIGNATURE_MISMATCH if profile is SignatureProfile.GITHUB else None
     assert reason(headers, secrets=(OTHER,)) is old
 
