@@ -1,4 +1,4 @@
-"""Claims of the model of claims: it plays the same again, loses nothing, and shows what it was made to show."""
+"""Tests for the claim simulation's determinism and for the effects that it models."""
 
 from __future__ import annotations
 
@@ -31,11 +31,11 @@ def test_what_comes_is_claimed_within_the_pace_where_the_server_has_room() -> No
 
 def test_no_lane_is_held_by_two_claims(monkeypatch: pytest.MonkeyPatch) -> None:
     held: set[int] = set()
-    pick = Simulation._pick  # what is looked at is inside
+    pick = Simulation._pick  # The invariant is visible only in the simulation's private state.
 
     def looked_at(self: Simulation, by: Dispatcher) -> tuple[dict[int, list[float]], bool]:
-        held.update(self._held)  # likewise
-        before = set(self._held)  # likewise
+        held.update(self._held)
+        before = set(self._held)
         picked, contended = pick(self, by)
         assert before.isdisjoint(picked)
         return picked, contended

@@ -1,4 +1,4 @@
-"""Claims about the table of `make bench-flat`: what is judged, and by what."""
+"""Tests for the verdicts in the `make bench-flat` table."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ PLAIN_TURN = Drained(10_000, 100, 50, 1_700)
 
 
 def turn(processor_us: float, *, rate: float = 10_000) -> Round:
-    """A round in which a delivery of the case took so much of the processor."""
+    """Return a round in which each delivery used this much CPU time."""
     return Round(PLAIN_TURN, replace(PLAIN_TURN, rate=rate, dispatcher_us=processor_us - 50))
 
 
 def row_of(case: Case, *rounds: Round) -> Row:
-    """The case's own line."""
+    """Return the case's row of the table."""
     return rows(case, list(rounds))[1]
 
 

@@ -1,4 +1,4 @@
-"""Claims about the guard: which report is worse than the baseline, which is not, and that the baseline is whole."""
+"""Tests for the performance regression guard and its baseline."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ BASELINE = record([REPORT])
 
 
 def worse(report: Report) -> list[str]:
-    """The ratios that are worse in this report than in the one that made the baseline."""
+    """Return the names of the measures that regressed from the baseline."""
     return [each.measure.name for each in compare(BASELINE, middle([report])) if each.is_worse]
 
 
@@ -54,7 +54,7 @@ def test_what_got_worse_is_named_and_nothing_else(report: Report, name: str) -> 
 
 
 def test_a_slower_machine_is_not_worse() -> None:
-    """Everything takes twice as long, the floors as well."""
+    """Everything takes twice as long, including the reference measurements."""
     client, queue, drain = REPORT.client_floor, REPORT.queue_floor, REPORT.drain
     slower = with_cost(**{party: 2.0 * us for party, us in COST.us.items()})
     slower = replace(

@@ -1,4 +1,4 @@
-"""Claims about receivers with TLS in a measurement: they speak it, and Relay's processes trust their authority."""
+"""Tests for the benchmarks' TLS sink and for trusting its certificate authority."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ async def test_a_sink_with_tls_answers_each_request_of_a_kept_connection(issued:
 
 
 def test_a_process_of_the_measurement_trusts_its_authority_alone(issued: ServerCertificate) -> None:
-    asked = "from relay.net import authorities; print(authorities.find(None))"
+    asked = "from relay.net import ca_bundle; print(ca_bundle.find(None))"
     with trusting(issued.authority):
         told = subprocess.run([sys.executable, "-c", asked], capture_output=True, text=True, check=True, timeout=30)
     assert told.stdout.strip() == str(issued.authority)
