@@ -17,7 +17,7 @@ PHONE: ViewportSize = {"width": 360, "height": 740}
 
 
 async def pages(pattern: str, scene: Scene, cookie: str) -> list[str]:
-    """Return the route's URLs that serve a full HTML page. Assert that every URL returns 200 with the security headers."""
+    """Return the route's URLs that serve a full page. Assert that each URL returns 200 with the security headers."""
     found = []
     async with http_client(scene, cookie) as client:
         for url in urls(pattern, scene):

@@ -1,0 +1,1 @@
+"""Tests for individual console pages."""
