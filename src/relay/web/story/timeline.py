@@ -209,11 +209,7 @@ def _tail(delivery: Json, last: Step, received_at: datetime, now: datetime) -> I
         why = delivery["waiting_for"] or "due"
         at = delivery["next_attempt_at"]
         if at is None:
-            words = (
-                "on hold until the endpoint is resumed"
-                if why == "paused"
-                else "next attempt when the endpoint is available"
-            )
+            words = "on hold until resumed" if why == "paused" else "next attempt once unblocked"
             yield Step(last.end, here, line, Mark.NOW, Line.NOTHING, (f"waiting: {why}", words))
         else:
             due = max(between(received_at, read_instant(at)), last.end)
