@@ -1,6 +1,6 @@
 """Measure Relay with a million endpoints: `make bench-scale`, or `python -m benchmarks.scale`.
 
-It prints the table in `docs/scaling.md`. It measures database blocks, bytes and CPU time, because other work on the
+See `docs/performance.md` for the method. It measures database blocks, bytes and CPU time, because other work on the
 machine has little effect on them.
 """
 

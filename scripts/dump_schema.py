@@ -20,8 +20,8 @@ from tests.support.postgres import throwaway_server
 SCHEMA = Path(__file__).parents[1] / "src" / "relay" / "store" / "schema.sql"
 
 _HEAD = """\
--- What the migrations produce, in order of kind and name. Written by `make schema`, compared by a test, never run.
--- Day partitions are left out: there is one of each kind per UTC day.
+-- The schema that the migrations produce, for reference only. Regenerate it with `make schema`; a test checks it.
+-- Daily partitions are omitted. Each partitioned table has one per UTC day.
 
 """
 _DAY = re.compile(r"\b(?:journal|delivery_attempts)_[0-9]{8}(?![0-9])")

@@ -53,19 +53,20 @@ class Part:
         self.page.write_text(page)
 
 
-SETTINGS = Part(ROOT / "docs" / "settings.md", "settings", settings.reference)
-METRICS = Part(ROOT / "docs" / "metrics.md", "metrics", metrics.reference)
-LOGS = Part(ROOT / "docs" / "logs.md", "logs", definitions.reference)
-COMMANDS = Part(ROOT / "docs" / "commands.md", "commands", commands.reference)
-ERROR_CODES = Part(ROOT / "docs" / "errors.md", "errors", problems.reference)
-CALLS = Part(ROOT / "docs" / "http-api.md", "calls", lambda: curl_examples.reference(description(__version__)))
-ANSWERS = Part(ROOT / "docs" / "receivers.md", "answers", responses_table.reference)
-SCHEDULES = Part(ROOT / "docs" / "receivers.md", "schedules", retry_table.reference)
-REFUSALS = Part(ROOT / "docs" / "sending.md", "refusals", rejections_table.reference)
-FAULTS = Part(ROOT / "docs" / "verify.md", "faults", verification.reference)
-SWEEP_PAGE = ROOT / "docs" / "load-test.md"
+DOCS = ROOT / "docs"
+SETTINGS = Part(DOCS / "reference/settings.md", "settings", settings.reference)
+METRICS = Part(DOCS / "reference/metrics.md", "metrics", metrics.reference)
+LOGS = Part(DOCS / "reference/logs.md", "logs", definitions.reference)
+COMMANDS = Part(DOCS / "reference/cli.md", "commands", commands.reference)
+ERROR_CODES = Part(DOCS / "reference/errors.md", "errors", problems.reference)
+CALLS = Part(DOCS / "reference/api.md", "calls", lambda: curl_examples.reference(description(__version__)))
+ANSWERS = Part(DOCS / "guides/retries.md", "answers", responses_table.reference)
+SCHEDULES = Part(DOCS / "guides/retries.md", "schedules", retry_table.reference)
+REFUSALS = Part(DOCS / "operations/security.md", "refusals", rejections_table.reference)
+FAULTS = Part(DOCS / "operations/maintenance.md", "faults", verification.reference)
+SWEEP_PAGE = DOCS / "performance.md"
 SWEEP_RESULT = SWEEP_PAGE.with_suffix("") / "sweep.json"
-SWEEP = Part(SWEEP_PAGE, "sweep", lambda: sweep_report.part(sweep.read(SWEEP_RESULT.read_bytes()), "load-test"))
+SWEEP = Part(SWEEP_PAGE, "sweep", lambda: sweep_report.part(sweep.read(SWEEP_RESULT.read_bytes()), SWEEP_PAGE.stem))
 PARTS = (SETTINGS, METRICS, LOGS, COMMANDS, ERROR_CODES, CALLS, ANSWERS, SCHEDULES, REFUSALS, FAULTS, SWEEP)
 
 RECEIVERS = ROOT / "src" / "relay" / "console" / "receivers"

@@ -22,7 +22,8 @@ bootstrap:
       use_pg_rewind: true
       use_slots: true
       parameters:
-        # Sized for 16 Relay workers with 9 connections each, plus 25% and 10 for operators. See docs/deployment.md.
+        # Sized for 16 Relay workers with 9 connections each, plus 25% and 10 for operators.
+        # See docs/operations/scaling.md.
         max_connections: 200
         wal_log_hints: "on"
         wal_keep_size: 512MB

@@ -1,4 +1,4 @@
-"""Generate the reference in `docs/commands.md` from the click commands, with every option and example."""
+"""Generate the reference in `docs/reference/cli.md` from the click commands, with every option and example."""
 
 from __future__ import annotations
 

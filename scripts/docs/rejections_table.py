@@ -20,7 +20,7 @@ _SAID = {
     RefusalReason.PORT: "a port that is not in `RELAY_ALLOWED_PORTS` or is not a plain number",
     RefusalReason.CREDENTIAL: (
         "a Discord webhook or Telegram bot URL that contains its token, checked when you save the endpoint; see "
-        "[chats](receivers.md#chats)"
+        "[Telegram and Discord](../guides/endpoints.md#telegram-and-discord)"
     ),
     RefusalReason.NO_ADDRESS: "a hostname that resolves to no address",
     RefusalReason.UNREADABLE_ADDRESS: "a resolved address that cannot be parsed or was not validated before connecting",

@@ -41,6 +41,6 @@ def test_a_room_that_there_is_may_not_be_absent_from_its_layer() -> None:
     contracts = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["importlinter"][
         "contracts"
     ]
-    (layers,) = (each["layers"] for each in contracts if each["type"] == "layers")
+    (layers,) = (each["layers"] for each in contracts if each["type"] == "layers" and each["containers"] == ["relay"])
     places = {place.strip() for layer in layers for place in layer.split("|")}
     assert {place for place in places if not place.startswith("(")} == rooms()

@@ -1,4 +1,4 @@
-"""Tests that the deployment page documents the broker's URL options and required permissions."""
+"""Tests that the scaling page documents the broker's URL options and required permissions."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import re
 from relay.broker import address, errors
 from tests.docs.tree import ROOT
 
-PAGE = (ROOT / "docs" / "deployment.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs" / "operations" / "scaling.md").read_text(encoding="utf-8")
 
 
 def test_every_option_of_the_url_is_documented() -> None:

@@ -1,4 +1,4 @@
-"""Tests for `docs/commands.md` and the commands' help texts."""
+"""Tests for `docs/reference/cli.md` and the commands' help texts."""
 
 import re
 import shlex
@@ -21,7 +21,7 @@ each_command = pytest.mark.parametrize(("path", "ctx", "command"), ALL, ids=[pat
 
 def test_the_reference_of_commands_is_what_the_commands_say() -> None:
     part = generate_docs.COMMANDS
-    assert part.written() == part.make(), f"docs/commands.md is out of date: run `{generate_docs.COMMAND}`"
+    assert part.written() == part.make(), f"docs/reference/cli.md is out of date: run `{generate_docs.COMMAND}`"
 
 
 def test_every_command_is_documented_once() -> None:

@@ -96,7 +96,7 @@ def test_a_container_has_longer_to_stop_than_its_process_takes() -> None:
 def test_the_page_makes_the_role_that_the_stack_makes() -> None:
     script = (ROOT / "ops" / "compose" / "role.sql").read_text()
     statements = [line for line in script.splitlines() if line[:2] not in ("--", "\\g") and "revoke" not in line]
-    shown = block("docs/deployment.md", "create role relay").text
+    shown = block("docs/operations/deployment.md", "create role relay").text
     assert shown.replace("'…'", ":'password'").splitlines() == statements
 
 

@@ -12,7 +12,7 @@ from tests.support.drill import MODES, Mode
 from tests.support.promql import series_in
 
 PAGE = (ROOT / "docs" / "operations.md").read_text()
-TABLE = PAGE[PAGE.index("| what you see |") : PAGE.index("## Events come in")]
+TABLE = PAGE[PAGE.index("| Symptom |") : PAGE.index("## Ingest alerts")]
 ROWS = {
     failure.strip(): (seen, look)
     for seen, failure, look in (line.strip("|").split(" | ") for line in TABLE.splitlines()[2:] if line)

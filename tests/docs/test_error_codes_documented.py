@@ -1,4 +1,4 @@
-"""Tests that `docs/errors.md` matches the table of error codes."""
+"""Tests that `docs/reference/errors.md` matches the table of error codes."""
 
 import re
 
@@ -7,7 +7,7 @@ from scripts.generate_docs import COMMAND, ERROR_CODES
 
 
 def test_the_reference_of_errors_is_what_the_table_gives() -> None:
-    assert ERROR_CODES.written() == ERROR_CODES.make(), f"docs/errors.md is out of date: run `{COMMAND}`"
+    assert ERROR_CODES.written() == ERROR_CODES.make(), f"docs/reference/errors.md is out of date: run `{COMMAND}`"
 
 
 def test_every_code_is_documented_once_with_its_status() -> None:

@@ -1,4 +1,4 @@
-"""Tests that `docs/verify.md` documents every kind of finding and every field of the report."""
+"""Tests that `docs/operations/maintenance.md` documents every kind of finding and every field of the report."""
 
 from relay.cli.commands.admin.verify import document
 from relay.domain.events.verification import FaultKind, FaultsFound, PartitionAccount, Tally, Verification
@@ -6,7 +6,7 @@ from scripts.generate_docs import COMMAND, FAULTS
 
 
 def test_the_table_of_faults_is_what_the_kinds_give() -> None:
-    assert FAULTS.written() == FAULTS.make(), f"docs/verify.md is out of date: run `{COMMAND}`"
+    assert FAULTS.written() == FAULTS.make(), f"docs/operations/maintenance.md is out of date: run `{COMMAND}`"
 
 
 def test_every_field_of_the_answer_is_explained() -> None:

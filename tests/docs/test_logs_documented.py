@@ -1,4 +1,4 @@
-"""Tests that `docs/logs.md` and the log definitions cover every event and field that Relay logs."""
+"""Tests that `docs/reference/logs.md` and the log definitions cover every event and field that Relay logs."""
 
 import ast
 import re
@@ -63,7 +63,7 @@ def _keys(node: ast.expr) -> list[str]:
 
 
 def test_the_reference_of_logs_is_what_the_glossary_gives() -> None:
-    assert LOGS.written() == LOGS.make(), f"docs/logs.md is out of date: run `{COMMAND}`"
+    assert LOGS.written() == LOGS.make(), f"docs/reference/logs.md is out of date: run `{COMMAND}`"
 
 
 def test_what_is_told_in_its_place_has_a_name_of_the_glossary() -> None:

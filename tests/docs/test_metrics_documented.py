@@ -1,4 +1,4 @@
-"""Tests that `docs/metrics.md` matches the metric definitions."""
+"""Tests that `docs/reference/metrics.md` matches the metric definitions."""
 
 import re
 
@@ -7,7 +7,7 @@ from scripts.generate_docs import COMMAND, METRICS
 
 
 def test_the_reference_of_metrics_is_what_the_table_gives() -> None:
-    assert METRICS.written() == METRICS.make(), f"docs/metrics.md is out of date: run `{COMMAND}`"
+    assert METRICS.written() == METRICS.make(), f"docs/reference/metrics.md is out of date: run `{COMMAND}`"
 
 
 def test_every_metric_is_documented_where_it_is_exported() -> None:

@@ -1,7 +1,7 @@
 """Tests that the documented receivers accept only Relay's signatures and process each delivery once.
 
 Each snippet is extracted from its page and run with a small harness that feeds it requests signed by Relay's own code.
-The sender snippet in docs/credentials.md is tested too.
+The sender snippet in docs/guides/authentication.md is tested too.
 """
 
 from __future__ import annotations
@@ -147,11 +147,11 @@ def _command(program):
 
 
 RECEIVERS = {
-    "py": ("README.md", "def receive", python),
-    "js": ("docs/receivers.md", "function receive(headers", node),
-    "go": ("docs/receivers.md", "func receive", go),
-    "php": ("docs/receivers.md", "function receive(array", php),
-    "rb": ("docs/receivers.md", "def receive", ruby),
+    "py": ("docs/guides/receiving.md", "def receive(headers", python),
+    "js": ("docs/guides/receiving.md", "function receive(headers", node),
+    "go": ("docs/guides/receiving.md", "func receive", go),
+    "php": ("docs/guides/receiving.md", "function receive(array", php),
+    "rb": ("docs/guides/receiving.md", "def receive(env", ruby),
 }
 
 
@@ -190,14 +190,14 @@ def test_every_receiver_that_is_shown_is_tried() -> None:
     shown = {(each.page, each.language) for each in all_blocks() if "whsec_…" in each.text}
     names = {"py": "python", "rb": "ruby"}
     receivers = {(page, names.get(language, language)) for language, (page, _, _) in RECEIVERS.items()}
-    assert shown == {*receivers, ("docs/receivers.md", "sh")}
+    assert shown == {*receivers, ("docs/guides/receiving.md", "sh")}
 
 
 @pytest.fixture
 def receiver() -> Iterator[str]:
     """Serve the README's receiver with `SECRET`, and yield its URL."""
     names: dict[str, Any] = {"work": len}
-    exec(block("README.md", "def receive").text.replace("whsec_…", OURS), names)  # noqa: S102 - our own docs
+    exec(block("docs/guides/receiving.md", "def receive(headers").text.replace("whsec_…", OURS), names)  # noqa: S102 - our own docs
 
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
@@ -219,7 +219,7 @@ def receiver() -> Iterator[str]:
 @pytest.mark.requires_tool("curl", "openssl")
 @pytest.mark.parametrize(("secret", "status"), [(OURS, 204), (OTHERS, 401)])
 def test_a_delivery_that_is_made_by_hand_is_one(receiver: str, secret: str, status: int) -> None:
-    written = block("docs/receivers.md", "SECRET=").text
+    written = block("docs/guides/receiving.md", "SECRET=").text
     text = written.replace("whsec_…", secret).replace("http://127.0.0.1:9000/hook", receiver)
     assert receiver in text
     done = subprocess.run(["sh", "-euc", text], capture_output=True, text=True, timeout=RUN_SECONDS, check=False)
@@ -229,7 +229,7 @@ def test_a_delivery_that_is_made_by_hand_is_one(receiver: str, secret: str, stat
 
 def test_the_libraries_verify_by_the_lines_that_are_shown() -> None:
     body, delivery = b'{"type": "order.paid"}', uuid4()
-    lines = block("docs/receivers.md", "standardwebhooks.Webhook").text.splitlines()
+    lines = block("docs/guides/receiving.md", "standardwebhooks.Webhook").text.splitlines()
     profiles = [SignatureProfile.STANDARD, SignatureProfile.STANDARD, SignatureProfile.STRIPE]
     known = {"standardwebhooks": standardwebhooks, "svix": svix, "stripe": stripe}
     for line, profile in zip(lines, profiles, strict=True):
@@ -246,7 +246,7 @@ def test_the_libraries_verify_by_the_lines_that_are_shown() -> None:
 
 def test_a_sender_signs_as_relay_does() -> None:
     names: dict[str, object] = {}
-    exec(block("docs/credentials.md", "def signed").text, names)  # noqa: S102 - code from our own docs
+    exec(block("docs/guides/authentication.md", "def signed").text, names)  # noqa: S102 - code from our own docs
     made = names["signed"]("billing", OURS, BODY)  # type: ignore[operator] # names defined by exec are untyped
     ours = prepare(SignatureProfile.RELAY, (Secret(OURS),)).headers(int(made["Relay-Timestamp"]), uuid4(), "", BODY)
     assert made == {"Relay-Source": "billing", **dict(ours)}

@@ -1,4 +1,4 @@
-"""Tests that `docs/sending.md` matches the code's rejection reasons, limits and error classes."""
+"""Tests that the docs match the code's rejection reasons, limits and error classes."""
 
 import re
 
@@ -8,18 +8,19 @@ from relay.domain.egress.rejection import RefusalReason
 from relay.domain.egress.url import MAX_URL_CHARACTERS
 from relay.net import ResolverLimits, SendLimits
 from relay.settings import rows
-from scripts.generate_docs import COMMAND, REFUSALS
+from scripts.generate_docs import COMMAND, DOCS, REFUSALS
 
-PAGE = REFUSALS.page.read_text(encoding="utf-8")
+LIMITS = (DOCS / "reference" / "limits.md").read_text(encoding="utf-8")
+RETRIES = (DOCS / "guides" / "retries.md").read_text(encoding="utf-8")
 BOUNDS = [
     [cell.strip() for cell in line.strip("|").split("|")]
-    for line in PAGE.partition("## Bounds")[2].partition("\n## ")[0].splitlines()
+    for line in LIMITS.partition("## Bounds")[2].partition("\n## ")[0].splitlines()
     if line.startswith("|")
 ]
 
 
 def test_the_table_of_refusals_is_what_the_policy_gives() -> None:
-    assert REFUSALS.written() == REFUSALS.make(), f"docs/sending.md is out of date: run `{COMMAND}`"
+    assert REFUSALS.written() == REFUSALS.make(), f"docs/operations/security.md is out of date: run `{COMMAND}`"
 
 
 def test_every_reason_of_refusal_has_a_row_that_says_what_is_refused() -> None:
@@ -29,7 +30,7 @@ def test_every_reason_of_refusal_has_a_row_that_says_what_is_refused() -> None:
 
 
 def test_every_error_class_is_explained_once() -> None:
-    table = PAGE.partition("| `error_class` |")[2].partition("\n\n")[0]
+    table = RETRIES.partition("| `error_class` |")[2].partition("\n\n")[0]
     cells = [line.partition("|")[2].partition("|")[0] for line in table.splitlines()]
     names = [name for cell in cells for name in re.findall(r"`(\w+)`", cell)]
     assert sorted(names) == sorted(ErrorClass)

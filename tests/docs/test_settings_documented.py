@@ -1,4 +1,4 @@
-"""Tests that `docs/settings.md` matches the setting definitions."""
+"""Tests that `docs/reference/settings.md` matches the setting definitions."""
 
 import re
 
@@ -8,7 +8,7 @@ from tests.docs.tree import SOURCE
 
 
 def test_the_reference_of_settings_is_what_the_table_gives() -> None:
-    assert SETTINGS.written() == SETTINGS.make(), f"docs/settings.md is out of date: run `{COMMAND}`"
+    assert SETTINGS.written() == SETTINGS.make(), f"docs/reference/settings.md is out of date: run `{COMMAND}`"
 
 
 def test_every_setting_is_documented_once() -> None:

@@ -15,7 +15,7 @@ from tests.support.containers import PROGRAMS
 from tests.support.pages import block
 from tests.support.units import COMMAND, FOLDER, NAMES, command, environment, unit
 
-PAGE = "docs/deployment.md"
+PAGE = "docs/operations/deployment.md"
 ASK_SECONDS = 30.0
 EXPOSURE_IN_TENTHS = 15
 """The maximum exposure score, out of 100. systemd rates scores up to 20 as safe."""
@@ -68,7 +68,7 @@ def test_a_unit_lets_a_process_open_what_it_may_need(role: Role) -> None:
 
 @pytest.mark.requires_tool("systemd-analyze")
 def test_systemd_takes_the_unit_of_patroni_that_the_page_shows(tmp_path: Path) -> None:
-    text = block(PAGE, "[Unit]").text
+    text = block("docs/operations/high-availability.md", "[Unit]").text
     for program in ("/opt/patroni/bin/patroni", "/bin/kill"):
         text = text.replace(program, "/bin/true")
     (tmp_path / "patroni.service").write_text(text.replace("User=postgres\n", ""))

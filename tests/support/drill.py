@@ -48,24 +48,24 @@ MODES: Mapping[str, Mode] = {
         'relay_deliveries_deferred_total{reason="endpoint_concurrency"} > 0',
         threshold=2,
     ),
-    "dead_endpoint": Mode("an endpoint is dead", "RelayConsumerDown", 'relay_breaker_open{consumer="crm"} > 0'),
+    "dead_endpoint": Mode("an endpoint is down", "RelayConsumerDown", 'relay_breaker_open{consumer="crm"} > 0'),
     "endpoint_that_limits_us": Mode(
-        "an endpoint limits us",
+        "an endpoint is rate limiting requests",
         "RelayReceiptsOpenLong",
         'relay_deliveries_deferred_total{reason="retry_after"} > 0',
         threshold=2,
     ),
     "database_cut_for_ten_seconds": Mode(
-        "the database is away",
+        "the database is unavailable",
         "RelayEventsTurnedAway",
         'gateway_failures_total{reason="database_unavailable"} > 0',
         pages=True,
         reason="database_unavailable",
     ),
     "dead_dispatchers": Mode(
-        "the dispatchers are dead", "RelayNoDispatcher", 'up{job="relay-dispatcher"} == 0', pages=True
+        "all dispatchers are down", "RelayNoDispatcher", 'up{job="relay-dispatcher"} == 0', pages=True
     ),
-    "quorum_gone": Mode("the quorum is gone", "RelayQuorumMissing", "journal_quorum_failures_total > 0", pages=True),
+    "quorum_gone": Mode("the quorum is lost", "RelayQuorumMissing", "journal_quorum_failures_total > 0", pages=True),
     "clock_jump": Mode("a clock jumped", "RelayClockSkewed", "abs(relay_clock_skew_seconds) > 2"),
     "full_disk": Mode(
         "the database's disk is full",

@@ -1,4 +1,4 @@
-"""Run HAProxy with the configuration from ``docs/deployment.md``."""
+"""Run HAProxy with the configuration from ``docs/operations/high-availability.md``."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ import pytest
 from tests.support.pages import block
 from tests.support.tools import find_program
 
-SETTINGS = block("docs/deployment.md", "frontend senders").text
+SETTINGS = block("docs/operations/high-availability.md", "frontend senders").text
 STOP_SECONDS = 20.0
 
 

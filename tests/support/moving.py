@@ -1,4 +1,4 @@
-"""Move a tenant between two databases with the commands from `docs/scaling.md`.
+"""Move a tenant between two databases with the commands from `docs/operations/scaling.md`.
 
 The commands run as documented, in a shell without `pipefail`. Their exit status is therefore unreliable, and these
 functions return their output instead.
@@ -18,7 +18,7 @@ TENANT = "acct_acme"
 COPIED = f"{TENANT} was copied\n"
 LIMIT_SECONDS = 60.0
 
-_PAGE = "docs/scaling.md"
+_PAGE = "docs/operations/scaling.md"
 _COPY, _LEAVE = 'psql "$FROM" --no-psqlrc -qAt', 'psql "$FROM" --no-psqlrc -q1'
 
 

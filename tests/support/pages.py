@@ -42,8 +42,8 @@ class Block:
 
 
 def pages() -> list[Path]:
-    """Return the README and the top-level pages of the docs, which excludes decision records."""
-    return [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
+    """Return the README and every page of the docs."""
+    return [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 
 
 def blocks(page: Path) -> Iterator[Block]:

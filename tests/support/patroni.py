@@ -247,7 +247,7 @@ class Patroni(Servers):
     # ---- Setup and teardown ----
 
     async def begin(self) -> None:
-        """Start etcd and the nodes, and create Relay's role as docs/deployment.md describes."""
+        """Start etcd and the nodes, and create Relay's role as docs/operations/deployment.md describes."""
         for name in NAMES:
             self._configure(name)
         self._give(self._folder)

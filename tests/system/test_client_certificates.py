@@ -21,7 +21,7 @@ from tests.docs.tree import ROOT
 from tests.support.certificates import ClientAuthority, issue
 from tests.support.installation import Installation, eventually, free_port
 
-PAGE = ROOT / "docs" / "deployment.md"
+PAGE = ROOT / "docs/operations/security.md"
 MARK = "<!-- run by tests/system/test_client_certificates.py -->"
 WITHIN = 60.0
 CONNECTIONS = 12

@@ -1,4 +1,4 @@
-"""Rolling restarts of two gateways behind the load balancer from ``docs/deployment.md``."""
+"""Rolling restarts of two gateways behind the load balancer from ``docs/operations/high-availability.md``."""
 
 from __future__ import annotations
 

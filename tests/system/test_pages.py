@@ -106,17 +106,17 @@ def _set_up(props: Properties, example: str) -> None:
 
 @pytest.mark.slow
 def test_the_example_of_every_command_works(on: Stage) -> None:
-    examples = _examples("commands.md", "commands")
+    examples = _examples("reference/cli.md", "commands")
     _rehearse(on, [each for each in examples if not any(name in each for name in NOT_RUN)])
 
 
 def test_what_is_said_not_to_run_is_an_example_that_there_is() -> None:
-    examples = " ".join(_examples("commands.md", "commands"))
+    examples = " ".join(_examples("reference/cli.md", "commands"))
     assert [name for name in NOT_RUN if name not in examples] == []
 
 
 @pytest.mark.slow
 def test_the_example_of_every_call_works(on: Stage) -> None:
-    calls = [line for each in _examples("http-api.md", "calls") for line in each.splitlines() if line[0] != "#"]
+    calls = [line for each in _examples("reference/api.md", "calls") for line in each.splitlines() if line[0] != "#"]
     assert calls
     _rehearse(on, calls)

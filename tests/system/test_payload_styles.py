@@ -227,7 +227,10 @@ CANNOT_TAKE = {
     "stripe-npm-stripe": NEED_UTF8 | {"marked"},
     "github-npm-octokit": NEED_UTF8 | {"empty"},
 }
-"""Bodies that each library rejects despite a valid signature, because it decodes them first. See docs/receivers.md."""
+"""Bodies that each library rejects despite a valid signature, because it decodes them first.
+
+See docs/guides/receiving.md.
+"""
 
 
 @pytest.mark.slow

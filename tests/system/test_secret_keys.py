@@ -1,4 +1,4 @@
-"""Rotate the encryption key for stored secrets with real processes, following docs/credentials.md."""
+"""Rotate the encryption key for stored secrets with real processes, following docs/operations/security.md."""
 
 from __future__ import annotations
 

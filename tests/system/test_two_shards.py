@@ -1,4 +1,4 @@
-"""Two shards are isolated, and a tenant can move between them as `docs/scaling.md` describes.
+"""Two shards are isolated, and a tenant can move between them as `docs/operations/scaling.md` describes.
 
 Each shard has its own database, gateway and dispatcher. They share only the encryption keys.
 """

@@ -1,4 +1,4 @@
-"""As ``docs/upgrading.md`` says, running processes survive a newer migration, but old versions cannot start."""
+"""Running processes survive a newer migration, but old versions cannot start (`docs/operations/upgrading.md`)."""
 
 from __future__ import annotations
 

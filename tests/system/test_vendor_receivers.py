@@ -9,15 +9,14 @@ from __future__ import annotations
 import asyncio
 import base64
 import hashlib
-import re
 from dataclasses import dataclass
 from itertools import count
 from typing import Any
 
 import pytest
 
-from tests.docs.tree import ROOT
 from tests.support.installation import add_endpoint, api, eventually, post
+from tests.support.pages import block
 from tests.support.receiver import Receiver
 from tests.support.vendors import (
     GITHUB_DOCUMENTED,
@@ -255,11 +254,11 @@ async def test_the_webhook_id_is_the_delivery_id_and_has_no_dot(
 async def test_the_receiver_in_the_readme_accepts_what_relay_sends_and_nothing_else(
     running: Running, vendors: Vendors
 ) -> None:
-    (program,) = re.findall(r"^```python\n(.*?)^```", (ROOT / "README.md").read_text(), re.MULTILINE | re.DOTALL)
+    program = block("docs/guides/receiving.md", "def receive(headers").text
     subscription = subscribe(running, vendors, RELAY_DOCUMENTED)
     worked: list[bytes] = []
     readme: dict[str, Any] = {"work": worked.append}
-    exec(program, readme)  # noqa: S102 - runs the README's example as written
+    exec(program, readme)  # noqa: S102 - runs the documented example as written
     readme["SECRET"] = subscription.secret.encode()
     headers = {name.title(): value for name, value in (await subscription.deliver()).headers.items()}
     assert [readme["receive"](headers, body) for body in (BODY, BODY, BODY + b" ")] == [204, 204, 401]

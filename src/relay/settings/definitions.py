@@ -305,7 +305,7 @@ class Settings:
     log_format: LogFormat | None = optional(
         parsers.choice(LogFormat),
         "text if stderr is a terminal, otherwise json",
-        "Log format.",
+        "Format of log lines.",
     )
     log_level: LogLevel = setting(
         parsers.choice(LogLevel), "info", "Minimum log level. `info` logs one line per attempt."

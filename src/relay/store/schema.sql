@@ -1,5 +1,5 @@
--- What the migrations produce, in order of kind and name. Written by `make schema`, compared by a test, never run.
--- Day partitions are left out: there is one of each kind per UTC day.
+-- The schema that the migrations produce, for reference only. Regenerate it with `make schema`; a test checks it.
+-- Daily partitions are omitted. Each partitioned table has one per UTC day.
 
 CREATE TYPE public.ack_mode AS ENUM (
     'response',

@@ -1,4 +1,4 @@
-"""Compute signatures as docs/receivers.md and docs/credentials.md specify them, without Relay's code."""
+"""Compute signatures as the guides to receiving and authentication specify them, without Relay's code."""
 
 import base64
 import hmac

@@ -59,5 +59,5 @@ def _behind(overdue: Overdue) -> Finding:
     return warning(
         "retention",
         f"days that should have gone a day ago: {days}; a dispatcher must run, and whoever has the tables in use for"
-        " long keeps it from its work (docs/retention.md)",
+        " long keeps it from its work (docs/operations/maintenance.md)",
     )

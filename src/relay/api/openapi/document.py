@@ -81,9 +81,24 @@ def describe(app: FastAPI) -> dict[str, Any]:
     document["components"]["securitySchemes"] = SCHEMES
     for path, operations in document["paths"].items():
         for method, operation in operations.items():
+            scope = needed(method.upper(), path)
+            if scope is not None:
+                _add_tenant_header(operation)
             _add_examples(operation, schemas)
-            _add_security(operation, needed(method.upper(), path))
+            _add_security(operation, scope)
     return document
+
+
+def _add_tenant_header(operation: dict[str, Any]) -> None:
+    """Document `Relay-Tenant`, which the authenticator reads on every authenticated request."""
+    header = {
+        "name": "Relay-Tenant",
+        "in": "header",
+        "required": False,
+        "description": "The tenant to act on. Defaults to the credential's tenant. Only operators may name another.",
+        "schema": {"type": "string", "examples": ["default"]},
+    }
+    operation["parameters"] = [*operation.get("parameters", ()), header]
 
 
 def _add_security(operation: dict[str, Any], scope: Scope | None) -> None:

@@ -16,14 +16,14 @@ from relay.domain.endpoints.config import SignatureProfile
 BLANK = "whsec_…"
 
 FILES: Mapping[str, tuple[str, str]] = {
-    "by-hand.py.txt": ("README.md", "def receive"),
-    "by-hand.js.txt": ("docs/receivers.md", "function receive(headers"),
-    "by-hand.go.txt": ("docs/receivers.md", "func receive"),
-    "by-hand.php.txt": ("docs/receivers.md", "function receive(array"),
-    "by-hand.rb.txt": ("docs/receivers.md", "def receive"),
-    "by-hand.sh.txt": ("docs/receivers.md", "SECRET='whsec_…'"),
-    "libraries.py.txt": ("docs/receivers.md", "standardwebhooks.Webhook"),
-    "libraries.js.txt": ("docs/receivers.md", "new Webhook"),
+    "by-hand.py.txt": ("docs/guides/receiving.md", "def receive(headers"),
+    "by-hand.js.txt": ("docs/guides/receiving.md", "function receive(headers"),
+    "by-hand.go.txt": ("docs/guides/receiving.md", "func receive"),
+    "by-hand.php.txt": ("docs/guides/receiving.md", "function receive(array"),
+    "by-hand.rb.txt": ("docs/guides/receiving.md", "def receive(env"),
+    "by-hand.sh.txt": ("docs/guides/receiving.md", "SECRET='whsec_…'"),
+    "libraries.py.txt": ("docs/guides/receiving.md", "standardwebhooks.Webhook"),
+    "libraries.js.txt": ("docs/guides/receiving.md", "new Webhook"),
 }
 """For each file, its source document and the start of a line that identifies its code block."""
 

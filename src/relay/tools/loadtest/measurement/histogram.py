@@ -1,7 +1,7 @@
 """An HDR histogram of durations with three significant digits.
 
 The text form is HdrHistogram's standard compressed V2 encoding, so other tools can plot or merge the histograms in a
-result file. docs/decisions/0026-the-load-generator.md explains why this does not use the HdrHistogram library. At
+result file. docs/decisions/load-testing.md explains why this does not use the HdrHistogram library. At
 microsecond resolution, a percentile is never below the true value and at most 0.1% above it.
 """
 

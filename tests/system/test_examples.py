@@ -1,0 +1,108 @@
+"""Run the programs in `examples/` against a live Relay."""
+
+import asyncio
+import re
+import subprocess
+import sys
+from uuid import uuid4
+
+import pytest
+
+from tests.docs.tree import ROOT
+from tests.support.installation import add_endpoint, api, eventually
+
+SECRET = "the example receiver's secret"
+PAYLOAD = '{"order": 1042}'
+WAIT_SECONDS = 60
+
+
+@pytest.fixture
+async def example_receiver():
+    """The receiver's URL, and a function that stops it and returns the deliveries that it printed."""
+    process = await asyncio.create_subprocess_exec(
+        sys.executable,
+        ROOT / "examples/receiver.py",
+        "--port=0",
+        env={"WEBHOOK_SECRET": SECRET},
+        stdout=subprocess.PIPE,
+    )
+
+    async def stop():
+        if process.returncode is None:
+            process.terminate()
+        output, _ = await process.communicate()
+        return output.decode().splitlines()
+
+    try:
+        banner = await asyncio.wait_for(process.stdout.readline(), WAIT_SECONDS)
+        (url,) = re.findall(r"http://\S+", banner.decode())
+        yield url, stop
+    finally:
+        await stop()
+
+
+def produce(running, key, payload=PAYLOAD):
+    return subprocess.run(
+        [sys.executable, ROOT / "examples/producer.py", "order.paid", payload, "--key", key],
+        env={"RELAY_URL": running.gateway.url},
+        capture_output=True,
+        text=True,
+        timeout=WAIT_SECONDS,
+        check=False,
+    )
+
+
+def publish(running, key):
+    result = produce(running, key)
+    assert result.returncode == 0, result.stderr
+    return result.stdout.strip()
+
+
+async def wait_for_attempts(running, expected):
+    async def recorded():
+        rows = await running.fetch("select status_code from delivery_attempts where status_code is not null")
+        return [row["status_code"] for row in rows] == expected
+
+    await eventually(recorded, WAIT_SECONDS, f"the receiver has returned {expected}")
+
+
+async def test_a_redriven_event_is_processed_once(running, example_receiver):
+    url, stop = example_receiver
+    add_endpoint(running.gateway, url, secret=SECRET)
+    receipt_id = publish(running, str(uuid4()))
+    await running.all_closed(1, WAIT_SECONDS)
+
+    with api(running.gateway) as client:
+        (delivery,) = client.get(f"/v1/receipts/{receipt_id}").raise_for_status().json()["deliveries"]
+        client.post(f"/v1/deliveries/{delivery['id']}/redrive").raise_for_status()
+    await wait_for_attempts(running, [204, 204])
+
+    assert await stop() == [f"order.paid {PAYLOAD}"]
+
+
+async def test_the_receiver_rejects_a_wrong_signature(running, example_receiver):
+    url, stop = example_receiver
+    add_endpoint(running.gateway, url, secret="a different signing secret")
+    publish(running, str(uuid4()))
+
+    await wait_for_attempts(running, [401])
+
+    assert await stop() == []
+
+
+def test_the_producer_gets_the_same_receipt_when_it_retries(running):
+    key = str(uuid4())
+    receipt_id = publish(running, key)
+
+    assert receipt_id.startswith("rcp_")
+    assert publish(running, key) == receipt_id
+
+
+def test_the_producer_reports_a_rejected_event(running):
+    key = str(uuid4())
+    publish(running, key)
+
+    result = produce(running, key, '{"order": 1043}')
+
+    assert (result.returncode, result.stdout) == (1, "")
+    assert "idempotency_key_reused" in result.stderr
