@@ -4,6 +4,7 @@ VENV := .venv
 BIN := $(VENV)/bin
 LOCK_VENV := .venv-lock
 HA_VENV := .venv-ha
+DOCS_VENV := .venv-docs
 PIP_TOOLS := pip-tools==7.6.2
 
 # The first suitable Python in this list is used. Choose another with `make setup PYTHON=...`.
@@ -207,13 +208,26 @@ bench-idle: setup  ## Measure the CPU time and queries of an idle installation
 bench-blocked: setup  ## Measure ingest latency while a long transaction blocks maintenance
 	@$(BIN)/python -m benchmarks.blocked_maintenance
 
+$(DOCS_VENV)/.installed: requirements-docs.lock
+	$(call make_venv,$(DOCS_VENV))
+	$(DOCS_VENV)/bin/python $(INSTALL_LOCK) --quiet -r requirements-docs.lock
+	@touch $@
+
+.PHONY: docs
+docs: $(DOCS_VENV)/.installed  ## Build the manual as a searchable site in build/site; a broken link fails the build
+	@$(DOCS_VENV)/bin/mkdocs build --strict
+
+.PHONY: reference
+reference: $(DEV)  ## Regenerate the parts of the docs that come from the code
+	@$(BIN)/python -m scripts.generate_docs
+
 .PHONY: screenshots
 screenshots: setup test-tools  ## Regenerate the console screenshots in docs/images
 	@$(BIN)/python -m scripts.screenshots
 
 .PHONY: load-test
 load-test: setup  ## Measure a range of configurations and update the results in the docs
-	$(BIN)/relay loadtest sweep --output docs/load-test/sweep.json --force --page docs/load-test.md
+	$(BIN)/relay loadtest sweep --output docs/performance/sweep.json --force --page docs/performance.md
 
 .PHONY: simulate-claims
 simulate-claims: setup  ## Simulate how many dispatchers one database can feed
@@ -229,6 +243,7 @@ lock: $(LOCK_VENV)/bin/pip-compile  ## Regenerate the lock files; UPGRADE=--upgr
 	$(LOCK) $(UPGRADE) --output-file requirements.lock pyproject.toml
 	$(LOCK) $(UPGRADE) --extra dev --constraint requirements.lock --output-file requirements-dev.lock pyproject.toml
 	$(LOCK) $(UPGRADE) --output-file ops/patroni/requirements.lock ops/patroni/requirements.in
+	$(LOCK) $(UPGRADE) --output-file requirements-docs.lock requirements-docs.in
 
 $(LOCK_VENV)/bin/pip-compile:
 	$(call make_venv,$(LOCK_VENV))
@@ -236,6 +251,6 @@ $(LOCK_VENV)/bin/pip-compile:
 
 .PHONY: clean
 clean:  ## Remove build output and tools, but no data
-	rm -rf $(VENV) $(LOCK_VENV) $(HA_VENV) .tools build dist src/*.egg-info .mypy_cache .ruff_cache .pytest_cache .import_linter_cache \
+	rm -rf $(VENV) $(LOCK_VENV) $(HA_VENV) $(DOCS_VENV) .tools build dist src/*.egg-info .mypy_cache .ruff_cache .pytest_cache .import_linter_cache \
 		.hypothesis .coverage htmlcov
 	find src tests benchmarks scripts -name __pycache__ -type d -prune -exec rm -rf {} +

@@ -1,0 +1,69 @@
+site_name: Relay
+site_dir: build/site
+
+theme:
+  name: material
+  font: false # The site loads no fonts from other hosts.
+  features: [content.code.copy, navigation.indexes, navigation.sections, search.highlight]
+
+validation:
+  anchors: warn
+  omitted_files: warn
+  unrecognized_links: warn
+
+markdown_extensions:
+  - toc: { permalink: true }
+  - pymdownx.highlight
+  - pymdownx.superfences:
+      custom_fences:
+        - { name: mermaid, class: mermaid }
+
+nav:
+  - index.md
+  - getting-started.md
+  - concepts.md
+  - Guides:
+      - guides/publishing.md
+      - guides/endpoints.md
+      - guides/receiving.md
+      - guides/retries.md
+      - guides/authentication.md
+      - guides/console.md
+  - Operations:
+      - operations/deployment.md
+      - operations/high-availability.md
+      - operations/scaling.md
+      - operations/monitoring.md
+      - operations/security.md
+      - operations/maintenance.md
+      - operations/upgrading.md
+      - operations.md
+  - Reference:
+      - reference/cli.md
+      - reference/api.md
+      - reference/settings.md
+      - reference/metrics.md
+      - reference/logs.md
+      - reference/errors.md
+      - reference/limits.md
+  - performance.md
+  - tested.md
+  - architecture.md
+  - Decisions:
+      - decisions/index.md
+      - decisions/authentication.md
+      - decisions/broker.md
+      - decisions/chat-transports.md
+      - decisions/console.md
+      - decisions/dependencies.md
+      - decisions/embedded-postgresql.md
+      - decisions/flow-control.md
+      - decisions/load-testing.md
+      - decisions/outbound-http.md
+      - decisions/pooling-and-sharding.md
+      - decisions/postgresql-queue.md
+      - decisions/processes-and-telemetry.md
+      - decisions/quorum.md
+      - decisions/retention.md
+      - decisions/schema-validation.md
+      - decisions/signals.md
