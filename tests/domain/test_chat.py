@@ -5,23 +5,15 @@ from __future__ import annotations
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
-from relay.domain.endpoints.chat import (
-    CHAT_TRANSPORTS,
-    LONGEST_TOKEN,
-    Chat,
-    check_token,
-    credential_of,
-    read_chat,
-    refuse_token_in_url,
-    secret_part,
-    transport_of,
-)
 
 from relay.domain.auth.secret import Secret
 from relay.domain.egress.rejection import Refusal, RefusalReason
 from relay.domain.egress.url import Target, read_target
-from relay.domain.endpoints.config import Transport
+from relay.domain.endpoints.config import SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret
+from relay.transports.base import Platforms
+from relay.transports.chat.driver import LONGEST_TOKEN
+from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_of
 
 TELEGRAM, DISCORD = Transport.TELEGRAM, Transport.DISCORD
 BOT = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
@@ -67,14 +59,14 @@ NO_CHATS = [
 
 @pytest.mark.parametrize(("transport", "url", "place"), CHATS)
 def test_a_chats_url_is_read_to_its_place(transport: Transport, url: str, place: str) -> None:
-    assert read_chat(transport, url) == Chat(transport, place)
+    assert CHAT_TRANSPORTS[transport].parse_url(url) == place
 
 
 @pytest.mark.parametrize(("transport", "url", "reason"), NO_CHATS)
 def test_what_is_no_chats_url_is_refused_with_how_to_write_one(
     transport: Transport, url: str, reason: RefusalReason
 ) -> None:
-    refused = read_chat(transport, url)
+    refused = CHAT_TRANSPORTS[transport].parse_url(url)
     assert isinstance(refused, Refusal)
     assert (refused.reason, f"{transport}://" in refused.detail) == (reason, True)
 
@@ -84,8 +76,8 @@ def test_what_is_no_chats_url_is_refused_with_how_to_write_one(
 @example(TELEGRAM, "@relay_news")
 @example(DISCORD, "4711")
 def test_reading_the_normal_form_gives_the_same_chat_again(transport: Transport, place: str) -> None:
-    chat = read_chat(transport, f"{transport}://{place}")
-    assert isinstance(chat, Refusal) or read_chat(transport, chat.url) == chat
+    chat = CHAT_TRANSPORTS[transport].parse_url(f"{transport}://{place}")
+    assert isinstance(chat, Refusal) or CHAT_TRANSPORTS[transport].parse_url(f"{transport}://{chat}") == chat
 
 
 def test_a_scheme_tells_the_transport_and_any_other_is_http() -> None:
@@ -95,7 +87,7 @@ def test_a_scheme_tells_the_transport_and_any_other_is_http() -> None:
 
 @pytest.mark.parametrize(("transport", "token"), [(TELEGRAM, BOT), (TELEGRAM, "1:a"), (DISCORD, HOOK), (DISCORD, "-")])
 def test_a_token_in_its_platforms_form_is_taken(transport: Transport, token: str) -> None:
-    assert check_token(transport, token).expose() == token
+    assert CHAT_TRANSPORTS[transport].validate_secret(token, SignatureProfile.NONE).expose() == token
 
 
 @pytest.mark.parametrize("transport", sorted(CHAT_TRANSPORTS))
@@ -105,36 +97,36 @@ def test_a_token_in_its_platforms_form_is_taken(transport: Transport, token: str
 )
 def test_a_token_that_could_break_its_path_is_refused(transport: Transport, text: str) -> None:
     with pytest.raises(InvalidSecret) as refused:
-        check_token(transport, text)
+        CHAT_TRANSPORTS[transport].validate_secret(text, SignatureProfile.NONE)
     assert not text.strip() or text not in str(refused.value)
 
 
 @pytest.mark.parametrize(("transport", "start"), [(TELEGRAM, "1:"), (DISCORD, "")])
 def test_a_token_has_a_longest_length(transport: Transport, start: str) -> None:
     longest = start + "a" * (LONGEST_TOKEN - len(start))
-    assert check_token(transport, longest) == Secret(longest)
+    assert CHAT_TRANSPORTS[transport].validate_secret(longest, SignatureProfile.NONE) == Secret(longest)
     with pytest.raises(InvalidSecret):
-        check_token(transport, longest + "a")
+        CHAT_TRANSPORTS[transport].validate_secret(longest + "a", SignatureProfile.NONE)
 
 
 def test_the_secret_part_of_a_token_leaves_out_the_bots_public_number() -> None:
-    parts = [secret_part(TELEGRAM, Secret(BOT)), secret_part(DISCORD, Secret(HOOK)), secret_part(TELEGRAM, Secret("?"))]
-    assert parts == [BOT.partition(":")[2], HOOK, "?"]
+    parts = [CHAT_TRANSPORTS[TELEGRAM].parse_token(BOT), CHAT_TRANSPORTS[DISCORD].parse_token(HOOK)]
+    assert parts == [BOT.partition(":")[2], HOOK]
 
 
 def test_one_token_is_one_credential_of_its_platform_and_http_has_none() -> None:
-    assert credential_of(TELEGRAM, Secret(BOT)) == credential_of(TELEGRAM, Secret(BOT))
+    assert DRIVERS[TELEGRAM].token_fingerprint(Secret(BOT)) == DRIVERS[TELEGRAM].token_fingerprint(Secret(BOT))
     credentials = {
-        credential_of(TELEGRAM, Secret(BOT)),
-        credential_of(TELEGRAM, Secret(BOT + "x")),
-        credential_of(DISCORD, Secret(BOT)),
-        credential_of(Transport.HTTP, Secret(BOT)),
+        DRIVERS[TELEGRAM].token_fingerprint(Secret(BOT)),
+        DRIVERS[TELEGRAM].token_fingerprint(Secret(BOT + "x")),
+        DRIVERS[DISCORD].token_fingerprint(Secret(BOT)),
+        DRIVERS[Transport.HTTP].token_fingerprint(Secret(BOT)),
     }
     assert len(credentials) == 4
-    assert credential_of(Transport.HTTP, Secret(BOT)) is None
+    assert DRIVERS[Transport.HTTP].token_fingerprint(Secret(BOT)) is None
 
 
-BASES = {TELEGRAM: "no address", DISCORD: "http://127.0.0.1:9099/api/"}
+BASES = Platforms(telegram="no address", discord="http://127.0.0.1:9099/api/")
 
 
 @pytest.mark.parametrize(
@@ -154,6 +146,6 @@ BASES = {TELEGRAM: "no address", DISCORD: "http://127.0.0.1:9099/api/"}
 def test_a_platforms_url_with_a_token_is_told_from_all_others(url: str, is_refused: bool) -> None:
     target = read_target(url)
     assert isinstance(target, Target)
-    refusal = refuse_token_in_url(target, BASES)
+    refusal = next(filter(None, (chat.reject_token_in_url(target, BASES) for chat in CHAT_TRANSPORTS.values())), None)
     assert (refusal is not None) is is_refused
     assert refusal is None or (refusal.reason, "token/" in refusal.detail) == (RefusalReason.CREDENTIAL, False)

@@ -30,7 +30,7 @@ from relay.store.maintenance.health import Health
 from relay.store.queue.acks import Acks
 from relay.store.queue.deliveries import Queue
 from relay.store.replication.barrier import Barrier
-from relay.transports.chat import Platforms
+from relay.transports.base import Platforms
 from relay.web.auth.authenticator import Prover
 
 

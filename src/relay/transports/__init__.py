@@ -1,5 +1,4 @@
-"""From a delivery to a request, and from a platform's answer to the common facts; one module per transport. Pure: no
-I/O, no clock, no chance.
+"""Validate endpoints, build requests and interpret responses, with one directory per transport.
 
-Owns what a receiver sees. The requests are sent by `sender`, and what came of them is judged by `domain.outcome`.
+Other packages reach a transport through `registry`. This package is pure: it uses no I/O, clock or randomness.
 """

@@ -1,9 +1,8 @@
-"""What a request carried that nobody may read, taken out of an answer that repeats it.
+"""Redact a request's credentials from a response that echoes them.
 
-A receiver that fails often shows the request it got, credentials and all, and the head of its answer is stored and
-shown. Owns the replacing. Invariant: no fact that comes out of here holds one of the values, whole or cut at the end of
-the snippet. A value in another form (encoded, reversed) is not found; whoever wants to give it away can. But NULs,
-which nobody will see, are left out before: UTF-16 has them between the letters, and the stored text would be the value.
+A failing receiver often echoes the request, and Relay stores and displays the start of the response. Values are also
+redacted when the snippet's end cuts them off. Encoded values are not detected. NUL bytes are removed first, because
+UTF-16 text would otherwise hide a value from the search and still display it.
 """
 
 from __future__ import annotations
@@ -16,44 +15,43 @@ from relay.domain.delivery.request import SendFacts
 STARS = "***"
 
 LEAST_CUT = 6
-"""Characters of a value that a snippet may end in: fewer give nothing away, and are often no such value at all. A value
-is longer than that."""
+"""Minimum length of a cut-off value that is redacted. A shorter prefix reveals nothing and often matches by accident.
+Values must be longer than this."""
 
 
 class Hidden:
-    """Values (ASCII) that are to be seen nowhere. Made once per destination: most answers hold none of them, and to
-    find that out costs next to nothing."""
+    """A destination's secret ASCII values, prepared so that checking a response without them is cheap."""
 
-    __slots__ = ("_beginnings", "_values")
+    __slots__ = ("_prefixes", "_values")
 
     def __init__(self, values: Iterable[str]) -> None:
-        # the longest first: one may be a part of another
+        # Replace the longest first, because one value may contain another.
         self._values = tuple(sorted({each for each in values if len(each) > LEAST_CUT}, key=len, reverse=True))
-        beginnings = {re.escape(each[:LEAST_CUT].encode()) for each in self._values}
-        self._beginnings = re.compile(b"|".join(sorted(beginnings)) if beginnings else rb"(?!)")
+        prefixes = {re.escape(each[:LEAST_CUT].encode()) for each in self._values}
+        self._prefixes = re.compile(b"|".join(sorted(prefixes)) if prefixes else rb"(?!)")
 
-    def taken_out_of(self, facts: SendFacts) -> SendFacts:
-        """The facts with stars for the values."""
-        snippet, detail = facts.snippet, facts.detail
+    def taken_out_of(self, result: SendFacts) -> SendFacts:
+        """Replace the values with asterisks in the result's snippet and detail."""
+        snippet, detail = result.snippet, result.detail
         if b"\0" in snippet:
             snippet = snippet.replace(b"\0", b"")
-        if self._beginnings.search(snippet):
+        if self._prefixes.search(snippet):
             for value in self._values:
-                snippet = _without(snippet, value.encode())
+                snippet = _redact_value(snippet, value.encode())
         for value in self._values if detail else ():
             detail = detail.replace(value, STARS)
-        if snippet is facts.snippet and detail == facts.detail:
-            return facts
-        return facts._replace(snippet=snippet, detail=detail)
+        if snippet is result.snippet and detail == result.detail:
+            return result
+        return result._replace(snippet=snippet, detail=detail)
 
 
-def _without(snippet: bytes, value: bytes) -> bytes:
+def _redact_value(snippet: bytes, value: bytes) -> bytes:
     if value in snippet:
         snippet = snippet.replace(value, STARS.encode())
-    # It may begin shortly before the end.
-    place = max(0, len(snippet) - len(value) + 1)
-    while (place := snippet.find(value[:LEAST_CUT], place)) >= 0:
-        if value.startswith(snippet[place:]):
-            return snippet[:place] + STARS.encode()
-        place += 1
+    # The snippet may end in the middle of the value.
+    start = max(0, len(snippet) - len(value) + 1)
+    while (start := snippet.find(value[:LEAST_CUT], start)) >= 0:
+        if value.startswith(snippet[start:]):
+            return snippet[:start] + STARS.encode()
+        start += 1
     return snippet

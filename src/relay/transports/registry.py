@@ -1,71 +1,45 @@
-"""Destinations made ready: what every transport gives the dispatcher, and which transport makes it.
-
-Owns the Protocol and the choice. Invariant: past `prepare` nothing asks which transport a delivery goes by.
-"""
+"""The list of transports. To add one, write its driver and register it here."""
 
 from __future__ import annotations
 
-from typing import Protocol, assert_never
+from collections.abc import Mapping
 
-from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.delivery.request import OutboundRequest, SendFacts
-from relay.domain.endpoints.chat import Chat
 from relay.domain.endpoints.config import Destination, Transport
-from relay.transports import discord, http, telegram
-from relay.transports.chat import Platforms
+from relay.domain.endpoints.options import Option, format_value
+from relay.transports.base import Platforms, Prepared, TransportDriver
+from relay.transports.chat.driver import ChatDriver
+from relay.transports.discord.driver import DiscordDriver
+from relay.transports.http.driver import HttpDriver
+from relay.transports.telegram.driver import TelegramDriver
+
+CHAT_TRANSPORTS: Mapping[Transport, ChatDriver] = {each.name: each for each in (TelegramDriver(), DiscordDriver())}
+
+DRIVERS: Mapping[Transport, TransportDriver] = {Transport.HTTP: HttpDriver(CHAT_TRANSPORTS.values()), **CHAT_TRANSPORTS}
 
 
-class Prepared(Protocol):
-    """A destination with everything of its requests that no single delivery decides."""
+def transport_of(url: str) -> Transport:
+    """Return the chat transport for a URL's scheme, or `http` for any other scheme."""
+    return next((name for name, chat in CHAT_TRANSPORTS.items() if chat.has_scheme(url)), Transport.HTTP)
 
-    @property
-    def display_url(self) -> str:
-        """What may be stored and shown of the url."""
-        ...
 
-    @property
-    def timeout_seconds(self) -> float:
-        """What bounds each attempt."""
-        ...
-
-    def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
-        """The request of one attempt: `timestamp` in Unix seconds, `entropy` as `next_traceparent` takes it."""
-        ...
-
-    def read(self, facts: SendFacts) -> SendFacts:
-        """What came of an attempt in the terms that the judge knows; of a credential it holds nothing."""
-        ...
+def describe_default(option: Option) -> str:
+    """Return a help sentence with an option's default and the transports that override it."""
+    overrides: dict[str, list[str]] = {}
+    for name, driver in DRIVERS.items():
+        if option.name in driver.defaults:
+            overrides.setdefault(format_value(driver.defaults[option.name]), []).append(name)
+    others = "".join(f", or {value} for {' and '.join(names)}" for value, names in overrides.items())
+    return f"Default: {option.default_setting or format_value(option.default) or 'not set'}{others}."
 
 
 def prepare(
     destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool = False
 ) -> Prepared:
-    """Make a destination ready; keep the result until its revision changes.
+    """Precompute a destination's requests. Cache the result until the destination's revision changes.
 
-    `timeout_seconds` is the installation's total timeout, for a destination that has none of its own; with `traces` a
-    trace that begins with an attempt is sampled. Raises `ValueError` if the destination's url or secret does not suit
-    its transport.
+    `timeout_seconds` applies if the destination has no timeout of its own. `traces` samples traces that start with an
+    attempt. Raise `ValueError` if the URL or secret is invalid for the transport.
     """
-    match destination.transport:
-        case Transport.HTTP:
-            return http.prepare(destination, user_agent=user_agent, timeout_seconds=timeout_seconds, traces=traces)
-        case Transport.TELEGRAM:
-            prepare_chat: _PrepareChat = telegram.prepare
-        case Transport.DISCORD:
-            prepare_chat = discord.prepare
-        case transport:
-            assert_never(transport)
-    return prepare_chat(destination, user_agent=user_agent, timeout_seconds=timeout_seconds, platforms=platforms)
-
-
-def shown_url(chat: Chat, platforms: Platforms) -> str:
-    """The url that messages to a chat are sent to, with stars for the token; it leads where the real one does."""
-    if chat.transport is Transport.TELEGRAM:
-        return telegram.display_url(platforms)
-    return discord.display_url(platforms, chat)
-
-
-class _PrepareChat(Protocol):
-    def __call__(
-        self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms
-    ) -> Prepared: ...
+    return DRIVERS[destination.transport].prepare(
+        destination, user_agent=user_agent, timeout_seconds=timeout_seconds, platforms=platforms, traces=traces
+    )

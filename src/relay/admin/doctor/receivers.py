@@ -18,15 +18,14 @@ from relay.domain import ids
 from relay.domain.egress.policy import check_url
 from relay.domain.egress.rejection import Refusal
 from relay.domain.egress.url import read_target
-from relay.domain.endpoints.chat import CHAT_TRANSPORTS, read_chat
 from relay.net import NoAuthorities
 from relay.net.probe import Probe
 from relay.settings import Origin, Settings
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.db.inspection import Examination, Reachable
-from relay.transports.chat import Platforms
-from relay.transports.registry import shown_url
+from relay.transports.base import Platforms
+from relay.transports.registry import DRIVERS
 
 LOOK_SECONDS = 4.0
 """How long one may take, whatever deliveries may."""
@@ -134,10 +133,7 @@ async def _look(endpoints: tuple[Reachable, ...], settings: Settings, within: fl
 
 def _server(endpoint: Reachable, platforms: Platforms) -> str:
     """Where an endpoint's requests go."""
-    if endpoint.transport not in CHAT_TRANSPORTS:
-        return endpoint.url
-    chat = read_chat(endpoint.transport, endpoint.url)
-    return endpoint.url if isinstance(chat, Refusal) else shown_url(chat, platforms)
+    return DRIVERS[endpoint.transport].server_url(endpoint.url, platforms)
 
 
 async def _judge(probe: Probe, name: str, url: str) -> Finding:

@@ -14,7 +14,7 @@ from ipaddress import ip_address
 from relay.app.wiring import interfaces
 from relay.domain.egress.policy import Address, EgressPolicy
 from relay.settings import Bind, Settings
-from relay.transports.chat import Platforms
+from relay.transports.base import Platforms
 
 logger = logging.getLogger("relay")
 

@@ -1,16 +1,16 @@
-"""What `relay endpoints add` and `change` can be told of an endpoint, and the request body that it becomes.
+"""The flags of `relay endpoints add` and `change`, and the request body that they produce.
 
-Owns the options and the names that the API has for them. Invariant: what nobody named is not in the body, so that the
-API's defaults, or the values in force, stand; no credential has to be on the command line.
+The body contains only the flags that were given, so the API's defaults or the current values apply to the rest. Every
+credential can be read from a file instead of the command line.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
+from enum import Enum
 from pathlib import Path
-from types import MappingProxyType
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, TypeVar
 
 import click
 
@@ -18,13 +18,12 @@ from relay.cli.api.field_errors import in_words_of
 from relay.cli.input.options import pairs
 from relay.cli.input.stdin import read_stdin
 from relay.cli.output.streams import Streams
+from relay.domain.delivery.backoff import PRESETS
+from relay.domain.endpoints.config import OPTIONS
+from relay.transports.registry import describe_default
 
 F = TypeVar("F", bound=Callable[..., Any])
 
-_SIGNATURES = (
-    "By whose rules requests are signed: Relay's own, those of Standard Webhooks (standardwebhooks, svix), Stripe's or"
-    " GitHub's; or not at all."
-)
 _RETRY_NUMBERS: Mapping[str, type[int | float]] = {
     "max_attempts": int,
     "base_seconds": float,
@@ -32,97 +31,72 @@ _RETRY_NUMBERS: Mapping[str, type[int | float]] = {
     "window_seconds": float,
 }
 
-_OPTIONS = {
+_FLAGS = {
     "url": "--url",
     "name": "--name",
     "event_types": "--event-type",
-    "rate_per_second": "--rate",
-    "burst": "--burst",
-    "max_in_flight": "--max-in-flight",
-    "timeout_seconds": "--timeout",
-    "ack": "--ack",
-    "signature": "--signature",
     "headers": "--header",
     "retry": "--retry",
     "secret": "--secret-file",
+    **{option.name: option.flag for option in OPTIONS},
 }
-"""The members of a request's body, and the options that stand for them."""
+"""The flag for each field of the request body."""
 
-
-class _Setting(NamedTuple):
-    """An option of `add` and `change`; `default` is what counts where an endpoint is added without it."""
-
-    flags: tuple[str, ...]
-    help: str
-    default: str = ""
-    attributes: Mapping[str, Any] = MappingProxyType({})
-
-
-_SETTINGS = (
-    _Setting(("--name",), "Name, unique; it is the consumer in metrics.", "made from the host"),
-    _Setting(
-        ("--event-type", "--type", "types"),
-        "Event types it gets; may be repeated.",
-        "all",
-        {"multiple": True, "metavar": "PATTERN"},
-    ),
-    _Setting(("--rate",), "Requests per second, at most, over all dispatchers.", "10; for a chat 2", {"type": float}),
-    _Setting(("--burst",), "Requests at once after a pause.", "20; for a chat 3", {"type": int}),
-    _Setting(
-        ("--max-in-flight",),
-        "Requests under way, per dispatcher process.",
-        "RELAY_ENDPOINT_CONCURRENCY (32); for a chat 1",
-        {"type": int},
-    ),
-    _Setting(
-        ("--timeout",),
-        "Seconds for one attempt, and for its longest silence.",
-        "RELAY_TOTAL_TIMEOUT_SECS (10), and RELAY_READ_TIMEOUT_SECS (5) of silence",
-        {"type": float},
-    ),
-    _Setting(
-        ("--ack",),
-        "What proves that an event was processed: its 2xx, or a call of its own (explicit).",
-        "response",
-        {"type": click.Choice(["response", "explicit"])},
-    ),
-    _Setting(
-        ("--signature",),
-        _SIGNATURES,
-        "relay; for a chat none",
-        {"type": click.Choice(["relay", "standard", "stripe", "github", "none"])},
-    ),
-    _Setting(
-        ("--header", "headers"),
-        "A header of yours; may be repeated.",
-        attributes={"multiple": True, "metavar": "NAME:VALUE"},
-    ),
-    _Setting(
-        ("--header-file", "header_files"),
-        "A header whose value stands in a file, as for a credential; may be repeated.",
-        attributes={"multiple": True, "metavar": "NAME=FILE|-"},
-    ),
-    _Setting(
-        ("--preset",),
-        "Retry over three days instead of half an hour.",
-        attributes={"type": click.Choice(["patient"])},
-    ),
-    _Setting(
-        ("--retry",),
-        "A number of an own retry rule, max_attempts, base_seconds, max_seconds or window_seconds; may be repeated."
-        " What is not named is the installation's (RELAY_RETRY_*).",
-        attributes={"multiple": True, "metavar": "NUMBER=VALUE"},
-    ),
-)
+RESETTABLE = {"retry": "retry", **{each.flag.removeprefix("--"): each.name for each in OPTIONS if each.nullable}}
+"""The field that each choice of `--reset` sets to null."""
 
 
 def settings_options(*, defaults: bool) -> Callable[[F], F]:
-    """Add the options of `add` and `change`; with `defaults` they say what counts where they are not given."""
+    """Add the flags that `add` and `change` share. With `defaults`, their help includes the default values."""
+
+    def describe(text: str, default: str) -> str:
+        return f"{text} {default}" if defaults else text
+
+    flags = [
+        click.option(
+            "--name", help=describe("A unique name, also used as `consumer` in metrics.", "Default: based on the host.")
+        ),
+        click.option(
+            "--event-type",
+            "--type",
+            "types",
+            multiple=True,
+            metavar="PATTERN",
+            help=describe("An event type to subscribe to. Can be repeated.", "Default: all types."),
+        ),
+        *(
+            click.option(
+                option.flag,
+                option.name,
+                type=click.Choice(option.choices) if issubclass(option.value_type, Enum) else option.value_type,
+                help=describe(option.description, describe_default(option)),
+            )
+            for option in OPTIONS
+        ),
+        click.option(
+            "--header", "headers", multiple=True, metavar="NAME:VALUE", help="A custom header. Can be repeated."
+        ),
+        click.option(
+            "--header-file",
+            "header_files",
+            multiple=True,
+            metavar="NAME=FILE|-",
+            help="A custom header whose value, such as a credential, is read from a file. Can be repeated.",
+        ),
+        click.option(
+            "--preset", type=click.Choice(list(PRESETS)), help="Retry for three days instead of half an hour."
+        ),
+        click.option(
+            "--retry",
+            multiple=True,
+            metavar="NUMBER=VALUE",
+            help=f"Override one of {', '.join(_RETRY_NUMBERS)}. Can be repeated. The others come from RELAY_RETRY_*.",
+        ),
+    ]
 
     def decorate(command: F) -> F:
-        for each in reversed(_SETTINGS):
-            text = f"{each.help} Default: {each.default}." if defaults and each.default else each.help
-            command = click.option(*each.flags, help=text, **each.attributes)(command)
+        for flag in reversed(flags):
+            command = flag(command)
         return command
 
     return decorate
@@ -134,18 +108,13 @@ def secret_option(help_text: str) -> Callable[[F], F]:
 
 
 def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
-    """The request body: only what was given. Raises `click.UsageError`."""
+    """Build the request body from the given flags. Raise `click.UsageError` if they are invalid."""
     headers = _headers(given, streams)
     body = {
         "url": given["url"],
         "name": given["name"],
         "event_types": list(given["types"]) or None,
-        "rate_per_second": given["rate"],
-        "burst": given["burst"],
-        "max_in_flight": given["max_in_flight"],
-        "timeout_seconds": given["timeout"],
-        "ack": given["ack"],
-        "signature": given["signature"],
+        **{option.name: given[option.name] for option in OPTIONS},
         "headers": headers or None,
         "retry": _retry(given["preset"], given["retry"]) or None,
         "secret": read_secret(given["secret_file"], streams) if given.get("secret_file") else None,
@@ -154,33 +123,33 @@ def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
 
 
 def read_secret(file: str, streams: Streams) -> str:
-    """The text of a file, or of stdin for `-`, without the line's end. Raises `click.UsageError`."""
+    """Read a file, or stdin for `-`, without the trailing newline. Raise `click.UsageError` on failure."""
     try:
         text = (read_stdin(streams) if file == "-" else Path(file).read_bytes()).decode()
-    except OSError as fault:
-        raise click.UsageError(f"{file} cannot be read: {fault.strerror}.") from fault
-    except UnicodeDecodeError as fault:
-        raise click.UsageError(f"{file} holds no text.") from fault
+    except OSError as error:
+        raise click.UsageError(f"Cannot read {file}: {error.strerror}.") from error
+    except UnicodeDecodeError as error:
+        raise click.UsageError(f"{file} is not UTF-8 text.") from error
     return text.rstrip("\r\n")
 
 
-def changed_headers(known: Mapping[str, str], given: Mapping[str, str], removed: Iterable[str]) -> dict[str, str]:
-    """All headers after a change: the API takes them as a whole, and stars for values that stay what they are."""
-    gone = {name.lower() for name in (*removed, *given)}
-    return {**{name: value for name, value in known.items() if name.lower() not in gone}, **given}
+def changed_headers(current: Mapping[str, str], given: Mapping[str, str], removed: Iterable[str]) -> dict[str, str]:
+    """Return the full set of headers after a change. The API keeps the stored value of a header sent as `***`."""
+    dropped = {name.lower() for name in (*removed, *given)}
+    return {**{name: value for name, value in current.items() if name.lower() not in dropped}, **given}
 
 
 @contextmanager
 def in_words_of_options() -> Iterator[None]:
-    """What Relay refuses inside the block is told by the names of the options, which is what a person has written."""
-    with in_words_of(_OPTIONS):
+    """Replace field names with flag names in API errors that are raised inside the block."""
+    with in_words_of(_FLAGS):
         yield
 
 
 def _headers(given: Mapping[str, Any], streams: Streams) -> dict[str, str]:
     files = pairs(given["header_files"], "=", "NAME=FILE")
     if [*files.values(), given.get("secret_file")].count("-") > 1:
-        raise click.UsageError("Only one value can come from stdin: put the others into files.")
+        raise click.UsageError("Only one value can be read from stdin. Put the others in files.")
     read = {name: read_secret(file, streams) for name, file in files.items()}
     return {**pairs(given["headers"], ":", "NAME:VALUE"), **read}
 
@@ -190,9 +159,9 @@ def _retry(preset: str | None, numbers: Iterable[str]) -> dict[str, Any]:
     for name, text in pairs(numbers, "=", "NUMBER=VALUE").items():
         number = _RETRY_NUMBERS.get(name)
         if number is None:
-            raise click.BadParameter(f"{name!r} is none of {', '.join(_RETRY_NUMBERS)}.", param_hint="--retry")
+            raise click.BadParameter(f"{name!r} is not one of {', '.join(_RETRY_NUMBERS)}.", param_hint="--retry")
         try:
             rule[name] = number(text)
         except ValueError:
-            raise click.BadParameter(f"{text!r} is no number for {name}.", param_hint="--retry") from None
+            raise click.BadParameter(f"{text!r} is not a valid number for {name}.", param_hint="--retry") from None
     return rule

@@ -1,7 +1,4 @@
-"""Endpoints as the commands name and show them.
-
-Owns finding an endpoint by its id or its name, and how one looks. Works on the JSON of the API.
-"""
+"""Look up endpoints by ID or name, and display the API's JSON for them."""
 
 from __future__ import annotations
 
@@ -27,26 +24,27 @@ _STATES = {"active": "green", "paused": "yellow", "disabled": "red"}
 
 
 def path_of(relay: Client, endpoint: str) -> str:
-    """The path of the endpoint with that id or name. Raises `CommandFailed`."""
+    """Return the API path for an endpoint ID or name. Raise `CommandFailed` if the name is unknown."""
     if _ID.fullmatch(endpoint):
         return f"{PATH}/{quote(endpoint, safe='')}"
     return f"{PATH}/{find(relay, PATH, 'endpoint', endpoint)}"
 
 
 def state(endpoint: Endpoint) -> Text:
-    """Whether it is active, in its colour."""
+    """Return the endpoint's state in color."""
     return words(endpoint["state"], _STATES.get(endpoint["state"], ""))
 
 
 def show_endpoint(endpoint: Endpoint, streams: Streams) -> None:
-    """Write one endpoint."""
     if streams.json:
         streams.document(endpoint)
         return
-    shown = {name: _value(value) for name, value in endpoint.items()}
-    show(streams, facts({**shown, "state": state(endpoint), "event_types": ", ".join(endpoint["event_types"])}.items()))
+    values = {name: _format_value(value) for name, value in endpoint.items()}
+    show(
+        streams, facts({**values, "state": state(endpoint), "event_types": ", ".join(endpoint["event_types"])}.items())
+    )
 
 
-def _value(value: object) -> object:
-    """What is no text or number is shown as the JSON that it is: it can be pasted into a request."""
+def _format_value(value: object) -> object:
+    """Format objects, lists and booleans as JSON, so that they can be pasted into a request."""
     return json.dumps(value, ensure_ascii=False) if isinstance(value, dict | list | bool) else value

@@ -9,10 +9,12 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from datetime import datetime
 from enum import StrEnum
+from typing import Annotated
 from uuid import UUID
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
+from relay.domain.endpoints.options import Option, declared_options
 
 
 class Transport(StrEnum):
@@ -76,22 +78,90 @@ class Destination:
 class EndpointConfig:
     """The validated, user-configurable options of an endpoint.
 
-    `rate_per_second` and `burst` configure its token bucket. `max_in_flight` limits its concurrent requests per
-    dispatcher process. `retry` holds the user's overrides, or None to use the installation's policy.
+    Scalar options are declared here and nowhere else: see `relay.domain.endpoints.options`. `retry` holds the user's
+    overrides, or None to use the installation's policy.
     """
 
     name: str
     url: str
     transport: Transport = Transport.HTTP
     event_types: tuple[str, ...] = ("*",)
-    rate_per_second: float = 10.0
-    burst: int = 20
-    max_in_flight: int = 32
-    timeout_seconds: float | None = None
+    rate_per_second: Annotated[
+        float,
+        Option(
+            flag="--rate",
+            label="Requests per second",
+            description="The sustained request rate across all dispatchers.",
+            minimum=0.001,
+            maximum=100_000,
+            section="limits",
+            api_before="retry",
+        ),
+    ] = 10.0
+    burst: Annotated[
+        int,
+        Option(
+            flag="--burst",
+            label="Burst",
+            description="How many requests can be sent at once after an idle period.",
+            minimum=1,
+            maximum=100_000,
+            section="limits",
+            api_before="retry",
+        ),
+    ] = 20
+    max_in_flight: Annotated[
+        int,
+        Option(
+            flag="--max-in-flight",
+            label="Maximum in flight",
+            description="Maximum concurrent requests per dispatcher process.",
+            minimum=1,
+            default_setting="RELAY_ENDPOINT_CONCURRENCY (32)",
+            section="limits",
+            api_note="Defaults to `RELAY_ENDPOINT_CONCURRENCY` (32), or to 1 for a chat.",
+            api_before="retry",
+        ),
+    ] = 32
+    timeout_seconds: Annotated[
+        float | None,
+        Option(
+            flag="--timeout",
+            label="Timeout in seconds",
+            description="The timeout for a whole attempt and for inactivity.",
+            minimum=0.05,
+            default_setting="RELAY_TOTAL_TIMEOUT_SECS (10 s) and RELAY_READ_TIMEOUT_SECS (5 s)",
+            section="limits",
+            api_note="Null uses the installation's defaults (10 s and 5 s).",
+        ),
+    ] = None
     retry: dict[str, object] | None = None
-    ack: AckMode = AckMode.RESPONSE
-    signature: SignatureProfile = SignatureProfile.RELAY
+    ack: Annotated[
+        AckMode,
+        Option(
+            flag="--ack",
+            label="Acknowledgment",
+            description=(
+                "How the endpoint acknowledges an event: with a 2xx (`response`), or with a later call to `POST "
+                "/v1/receipts/{id}/acks` (`explicit`)."
+            ),
+            api_before="headers",
+        ),
+    ] = AckMode.RESPONSE
+    signature: Annotated[
+        SignatureProfile,
+        Option(
+            flag="--signature",
+            label="Signature",
+            description="The signature format, which determines the library that can verify requests.",
+            api_note="`none` for a chat.",
+            api_before="headers",
+        ),
+    ] = SignatureProfile.RELAY
     headers: dict[str, str] = field(default_factory=dict)
+
+
+OPTIONS = declared_options(EndpointConfig)
 
 
 @dataclass(frozen=True, slots=True)

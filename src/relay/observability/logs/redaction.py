@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import re
 
+from relay.transports.registry import CHAT_TRANSPORTS
+
 STARS = "***"
 
 _FORMS: tuple[tuple[str, re.Pattern[str]], ...] = (
     ("://", re.compile(r"""(?P<kept>://)[^\s/?#"'<>\\]*(?=@)""")),  # URL user and password.
-    (":", re.compile(r"(?P<kept>:(?<=[0-9]{5}:))[A-Za-z0-9_-]{25,}")),  # Telegram bot token.
-    ("/webhooks/", re.compile(r"(?P<kept>/webhooks/[0-9]+/)[A-Za-z0-9._~-]+")),  # Discord webhook token.
+    *(chat.log_redaction for chat in CHAT_TRANSPORTS.values()),
     ("whsec_", re.compile(r"(?P<kept>whsec_)[A-Za-z0-9+/=_-]+")),  # Signing secret.
     ("rlk_", re.compile(r"(?P<kept>\brlk_)[A-Za-z0-9_-]{8,}")),  # Relay API key.
     ("bearer", re.compile(r"(?P<kept>\bbearer\s+)[A-Za-z0-9._~+/=-]{8,}", re.IGNORECASE)),

@@ -1,24 +1,45 @@
-"""Request and response models for endpoints. Limits that depend on settings are checked in `validation`."""
+"""Request and response models for endpoints.
+
+The scalar options are added from their declarations on `EndpointConfig`. Limits that depend on settings are checked in
+`validation`.
+"""
 
 from __future__ import annotations
 
-from typing import Annotated, Any, Literal
+from collections.abc import Callable
+from enum import Enum
+from typing import TYPE_CHECKING, Annotated, Any, Literal, cast
 
-from pydantic import AfterValidator, BaseModel, ConfigDict, Field, SecretStr, field_validator, model_validator
+from pydantic import (
+    AfterValidator,
+    BaseModel,
+    ConfigDict,
+    Field,
+    SecretStr,
+    ValidationInfo,
+    create_model,
+    field_validator,
+    model_validator,
+)
 
 from relay.domain.delivery.headers import check_custom_headers, shown_headers
-from relay.domain.endpoints.config import AckMode, Endpoint, EndpointState, SignatureProfile, Transport
+from relay.domain.endpoints.config import OPTIONS, Endpoint, EndpointConfig, EndpointState, Transport
+from relay.domain.endpoints.options import Option
 from relay.domain.events.routing import check_pattern
 from relay.domain.ids import ENDPOINT, write
-from relay.services.fields import EndpointText, Timestamp, reject_null, request_config
+from relay.services.fields import EndpointText, M, Timestamp, reject_null, request_config
 from relay.web import timestamps
 
 LONGEST_NAME = 100
 MOST_PATTERNS = 100
-MOST_PER_SECOND = 100_000
-LEAST_PER_SECOND = 0.001
-LEAST_TIMEOUT_SECONDS = 0.05
 _DAY = 86_400.0
+_NULLABLE = ("retry", *(option.name for option in OPTIONS if option.nullable))
+
+if TYPE_CHECKING:
+    # A type checker cannot see the fields that `_with_options` adds, so it takes their types from the declarations.
+    _OptionTypes = EndpointConfig
+else:
+    _OptionTypes = type("_OptionTypes", (), {})
 
 
 def _check_name(text: str) -> str:
@@ -42,11 +63,49 @@ Patterns = Annotated[
     Field(min_length=1, max_length=MOST_PATTERNS),
     AfterValidator(_once_each),
 ]
-Rate = Annotated[float, Field(strict=True, ge=LEAST_PER_SECOND, le=MOST_PER_SECOND)]
-Burst = Annotated[int, Field(strict=True, ge=1, le=MOST_PER_SECOND)]
-InFlight = Annotated[int, Field(strict=True, ge=1)]
 CustomHeaders = Annotated[dict[Text, Text], AfterValidator(_check_headers)]
-Timeout = Annotated[float, Field(strict=True, ge=LEAST_TIMEOUT_SECONDS)]
+
+
+def _validated_type(option: Option) -> Any:  # noqa: ANN401 - a type built at run time
+    if issubclass(option.value_type, Enum):
+        return option.value_type
+    return Annotated[option.value_type, Field(strict=True, ge=option.minimum, le=option.maximum)]
+
+
+def _create_field(option: Option) -> tuple[object, object]:
+    description = f"{option.description} {option.api_note}".strip()
+    if option.nullable or option.default_setting:
+        default = None if option.default_setting else option.default
+        return _validated_type(option) | None, Field(default, description=description)
+    return _validated_type(option), Field(option.default, description=description)
+
+
+def _change_field(option: Option) -> tuple[object, object]:
+    return _validated_type(option) | None, None
+
+
+def _response_field(option: Option) -> tuple[object, object]:
+    examples = [option.default] if type(option.default) in (int, float) else None
+    return option.value_type | None if option.nullable else option.value_type, Field(examples=examples)
+
+
+def _with_options(make_field: Callable[[Option], tuple[object, object]]) -> Callable[[type[M]], type[M]]:
+    """Return a class decorator that adds a field for each option. `make_field` returns its type and default."""
+
+    def decorate(model: type[M]) -> type[M]:
+        names = list(model.model_fields)
+        for option in OPTIONS:
+            names.insert(names.index(option.api_before) if option.api_before in names else len(names), option.name)
+        # Pydantic takes the order of the fields from the last base class.
+        placeholders: dict[str, Any] = dict.fromkeys(names, (Any, ...))
+        bases = (model, create_model("FieldOrder", **placeholders))
+        fields: dict[str, Any] = {option.name: make_field(option) for option in OPTIONS}
+        return cast(
+            "type[M]",
+            create_model(model.__name__, __base__=bases, __doc__=model.__doc__, __module__=__name__, **fields),
+        )
+
+    return decorate
 
 
 class RetryRule(BaseModel):
@@ -76,6 +135,7 @@ class RetryRule(BaseModel):
         return self
 
 
+@_with_options(_create_field)
 class EndpointNew(BaseModel):
     """The parameters for creating an endpoint. Only `url` is required."""
 
@@ -99,30 +159,7 @@ class EndpointNew(BaseModel):
     event_types: Patterns = Field(
         ["*"], description="The event types to subscribe to: exact types, prefixes such as `invoice.*`, or `*` for all."
     )
-    rate_per_second: Rate = Field(
-        10.0,
-        description="The sustained request rate across all dispatchers.",
-    )
-    burst: Burst = Field(20, description="How many requests can be sent at once after an idle period.")
-    max_in_flight: InFlight | None = Field(
-        None,
-        description=(
-            "Maximum concurrent requests per dispatcher process. Defaults to `RELAY_ENDPOINT_CONCURRENCY` (32), "
-            "or to 1 for a chat."
-        ),
-    )
     retry: RetryRule | None = Field(None, description="The retry policy. Null uses the installation's default.")
-    ack: AckMode = Field(
-        AckMode.RESPONSE,
-        description=(
-            "How the endpoint acknowledges an event: with a 2xx (`response`), or with a later call to `POST "
-            "/v1/receipts/{id}/acks` (`explicit`)."
-        ),
-    )
-    signature: SignatureProfile = Field(
-        SignatureProfile.RELAY,
-        description="The signature format, which determines the library that can verify requests. `none` for a chat.",
-    )
     headers: CustomHeaders = Field(
         {}, description="Additional request headers, such as Authorization. Not supported for chats."
     )
@@ -133,61 +170,42 @@ class EndpointNew(BaseModel):
             "required."
         ),
     )
-    timeout_seconds: Timeout | None = Field(
-        None,
-        description=(
-            "The timeout for a whole attempt and for inactivity. Null uses the installation's defaults (10 s and 5 s)."
-        ),
-    )
 
 
+@_with_options(_change_field)
 class EndpointChange(BaseModel):
     """Changes to an endpoint. Omitted fields keep their values. Only `retry` and `timeout_seconds` accept null."""
 
     model_config = request_config(
         {"event_types": ["invoice.*", "refund.*"], "retry": {"preset": "patient"}},
-        nullable=("retry", "timeout_seconds"),
+        nullable=_NULLABLE,
     )
 
     url: Text | None = None
     name: Name | None = None
     event_types: Patterns | None = None
-    rate_per_second: Rate | None = None
-    burst: Burst | None = None
-    max_in_flight: InFlight | None = None
     retry: RetryRule | None = None
-    ack: AckMode | None = None
-    signature: SignatureProfile | None = None
     headers: CustomHeaders | None = None
-    timeout_seconds: Timeout | None = None
 
-    @field_validator(
-        "url", "name", "event_types", "rate_per_second", "burst", "max_in_flight", "ack", "signature", "headers",
-        mode="before",
-    )  # fmt: skip
+    @field_validator("*", mode="before")
     @classmethod
-    def _not_null(cls, value: object) -> object:
-        return reject_null(value)
+    def _not_null(cls, value: object, info: ValidationInfo) -> object:
+        return value if info.field_name in _NULLABLE else reject_null(value)
 
 
-class EndpointShown(BaseModel):
+@_with_options(_response_field)
+class EndpointShown(BaseModel, _OptionTypes):
     """An endpoint."""
 
     id: EndpointText
     name: str = Field(examples=["ledger"])
     url: str = Field(examples=["https://ledger.example.com/hooks/relay"])
     transport: Transport
-    event_types: list[str] = Field(examples=[["invoice.*"]])
-    rate_per_second: float = Field(examples=[10.0])
-    burst: int = Field(examples=[20])
-    max_in_flight: int = Field(examples=[32])
+    event_types: list[str] = Field(examples=[["invoice.*"]])  # type: ignore[assignment]  # JSON has no tuples
     retry: dict[str, Any] | None
-    ack: AckMode
-    signature: SignatureProfile
     headers: dict[str, str] = Field(
         description="Values that may be credentials appear as `***`. Sending `***` back keeps the stored value."
     )
-    timeout_seconds: float | None
     state: EndpointState
     state_reason: str | None
     closed_by: str | None = Field(description="The limit that currently blocks deliveries, as in `waiting_for`.")
@@ -249,14 +267,9 @@ def _shown(endpoint: Endpoint) -> dict[str, Any]:
         "url": config.url,
         "transport": config.transport,
         "event_types": list(config.event_types),
-        "rate_per_second": config.rate_per_second,
-        "burst": config.burst,
-        "max_in_flight": config.max_in_flight,
         "retry": config.retry,
-        "ack": config.ack,
-        "signature": config.signature,
         "headers": shown_headers(config.headers),
-        "timeout_seconds": config.timeout_seconds,
+        **{option.name: getattr(config, option.name) for option in OPTIONS},
         "state": endpoint.state,
         "state_reason": endpoint.state_reason,
         "closed_by": endpoint.closed_by,

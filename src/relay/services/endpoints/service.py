@@ -124,12 +124,13 @@ async def change_endpoint(
     validation.check_change(ctx.deps, change)
     endpoint = await load_endpoint(ctx, endpoint_id)
     update = validation.read_change(ctx.deps, endpoint.config.transport, change)
-    if change.signature is not None and endpoint.config.transport is Transport.HTTP:
+    signature = validation.given_fields(change).get("signature")
+    if signature is not None and endpoint.config.transport is Transport.HTTP:
         # This check cannot go stale: only rotation changes a secret, and rotated secrets suit every profile.
         destination = (await ctx.deps.destinations.read([endpoint_id]))[endpoint_id]
         if not isinstance(destination, Destination):
             raise destination
-        validation.check_profile(change.signature, filter(None, (destination.secret, destination.previous_secret)))
+        validation.check_profile(signature, filter(None, (destination.secret, destination.previous_secret)))
     if not change.model_fields_set:
         if revisions is not None and endpoint.revision not in revisions:
             raise Refused(_STALE)

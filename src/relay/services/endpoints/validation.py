@@ -1,4 +1,4 @@
-"""Validate endpoint options against the egress policy, the installation's limits and the signature profile.
+"""Validate endpoint options against the transport's rules and the installation's limits.
 
 Field errors are reported together. A rejected URL has its own error code and is checked last. The functions here raise
 `Refused` for invalid input.
@@ -11,18 +11,20 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from pydantic import SecretStr
+
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers, restored_headers
-from relay.domain.egress.policy import EgressPolicy, Refusal, Target, check_url
-from relay.domain.endpoints.chat import CHAT_TRANSPORTS
+from relay.domain.egress.rejection import Refusal
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret, check_secret
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints import chat_validation
-from relay.services.endpoints.models import LONGEST_NAME, EndpointChange, EndpointNew, RetryRule, SecretGiven
+from relay.services.endpoints.models import LONGEST_NAME, EndpointChange, EndpointNew, SecretGiven
 from relay.services.parsing import invalid_field
 from relay.store.endpoints.config import ConfigChange
+from relay.transports.base import ValidUrl
+from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_of
 from relay.web.problems import ErrorCode, FieldFault, invalid, pointer, refuse
 
 _SUFFIX_BYTES = 3
@@ -30,45 +32,40 @@ _SUFFIX_BYTES = 3
 
 def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
     """Return the configuration for a new endpoint, generating a name if it has none."""
-    transport = chat_validation.transport_wanted(body)
-    if faults := [*_limit_faults(deps, body), *chat_validation.faults(transport, body)]:
+    transport, given = _requested_transport(body), given_fields(body)
+    if faults := [*_limit_faults(deps, given), *_transport_errors(transport, given)]:
         raise invalid(faults)
-    body = chat_validation.with_defaults(transport, body)
-    url, place = _place(deps, transport, body.url)
-    return EndpointConfig(
-        name=body.name or _name_for(place, deps.ambient.entropy(_SUFFIX_BYTES)),
-        url=url,
-        transport=transport,
-        event_types=tuple(body.event_types),
-        rate_per_second=body.rate_per_second,
-        burst=body.burst,
-        max_in_flight=body.max_in_flight or deps.limits.in_flight,
-        timeout_seconds=body.timeout_seconds,
-        retry=body.retry.model_dump(exclude_unset=True) if body.retry else None,
-        ack=body.ack,
-        signature=body.signature,
-        headers=_restored(body.headers, {}),
-    )
+    url, name_prefix = _validate_url(deps, transport, body.url)
+    values: dict[str, Any] = {**DRIVERS[transport].defaults, **given}
+    values |= {
+        "name": body.name or _name_for(name_prefix, deps.ambient.entropy(_SUFFIX_BYTES)),
+        "url": url,
+        "transport": transport,
+        "max_in_flight": values.get("max_in_flight") or deps.limits.in_flight,
+        "headers": _restored(body.headers, {}),
+    }
+    return EndpointConfig(**values)
+
+
+def given_fields(body: EndpointNew | EndpointChange) -> dict[str, Any]:
+    """Return the `EndpointConfig` fields that a request sets."""
+    given = body.model_dump(exclude_unset=True, exclude={"secret"})
+    if "event_types" in given:
+        given["event_types"] = tuple(given["event_types"])
+    return given
 
 
 def read_secret(body: EndpointNew) -> Secret | None:
     """Return the secret that the client supplied, or None if Relay should generate one."""
-    transport = chat_validation.transport_wanted(body)
-    if transport in CHAT_TRANSPORTS:
-        return chat_validation.read_token(transport, body.secret)
-    if body.secret is None:
-        return None
-    try:
-        return check_secret(body.signature, body.secret.get_secret_value())
-    except InvalidSecret as error:
-        raise invalid_field("secret", str(error)) from None
+    signature = given_fields(body).get("signature", SignatureProfile.RELAY)
+    return _validate_secret(_requested_transport(body), body.secret, signature)
 
 
 def read_rotation(endpoint: Endpoint, given: SecretGiven) -> Secret | None:
     """Return a chat's new token, or None if Relay should generate the new secret."""
-    transport = endpoint.config.transport
-    if transport in CHAT_TRANSPORTS:
-        return chat_validation.read_token(transport, given.secret)
+    config = endpoint.config
+    if config.transport in CHAT_TRANSPORTS:
+        return _validate_secret(config.transport, given.secret, config.signature)
     if given.secret is not None:
         detail = "Omit `secret`: Relay generates it. Only chat endpoints accept a token."
         raise invalid_field("secret", detail)
@@ -77,21 +74,17 @@ def read_rotation(endpoint: Endpoint, given: SecretGiven) -> Secret | None:
 
 def check_change(deps: ServiceDeps, body: EndpointChange) -> None:
     """Run the checks that do not depend on the existing endpoint."""
-    if faults := list(_limit_faults(deps, body)):
+    if faults := list(_limit_faults(deps, given_fields(body))):
         raise invalid(faults)
 
 
 def read_change(deps: ServiceDeps, transport: Transport, body: EndpointChange) -> ConfigChange:
     """Return a function that applies the change to the endpoint's latest configuration."""
-    if faults := [*chat_validation.faults(transport, body)]:
+    changed = given_fields(body)
+    if faults := _transport_errors(transport, changed):
         raise invalid(faults)
-    changed: dict[str, Any] = {field: getattr(body, field) for field in body.model_fields_set}
     if body.url is not None:
-        changed["url"], _ = _place(deps, transport, body.url)
-    if body.event_types is not None:
-        changed["event_types"] = tuple(body.event_types)
-    if body.retry is not None:
-        changed["retry"] = body.retry.model_dump(exclude_unset=True)
+        changed["url"] = _validate_url(deps, transport, body.url).url
     return partial(_changed, changed=changed)
 
 
@@ -108,13 +101,26 @@ def _restored(headers: Mapping[str, str], known: Mapping[str, str]) -> dict[str,
         raise invalid([FieldFault(pointer("headers"), each) for each in error.faults]) from None
 
 
-def _place(deps: ServiceDeps, transport: Transport, url: str) -> tuple[str, str]:
-    """Return the normalized URL and the base for a generated name."""
-    if transport in CHAT_TRANSPORTS:
-        return chat_validation.judge_chat(deps, transport, url).url, transport
-    target = judge_url(deps.egress, url)
-    chat_validation.check_no_token(deps, target)
-    return target.url, target.host
+def _requested_transport(body: EndpointNew) -> Transport:
+    return body.transport if "transport" in body.model_fields_set else transport_of(body.url)
+
+
+def _transport_errors(transport: Transport, given: Mapping[str, object]) -> list[FieldFault]:
+    return [FieldFault(pointer(name), detail) for name, detail in DRIVERS[transport].option_errors(given)]
+
+
+def _validate_url(deps: ServiceDeps, transport: Transport, url: str) -> ValidUrl:
+    result = DRIVERS[transport].validate_url(url, deps.egress, deps.platforms)
+    if isinstance(result, Refusal):
+        raise refuse(ErrorCode.URL_REFUSED, result.detail, reason=str(result.reason))
+    return result
+
+
+def _validate_secret(transport: Transport, secret: SecretStr | None, signature: SignatureProfile) -> Secret | None:
+    try:
+        return DRIVERS[transport].validate_secret(None if secret is None else secret.get_secret_value(), signature)
+    except InvalidSecret as error:
+        raise invalid_field("secret", str(error)) from None
 
 
 def check_profile(profile: SignatureProfile, secrets: Iterable[Secret]) -> None:
@@ -130,21 +136,13 @@ def check_profile(profile: SignatureProfile, secrets: Iterable[Secret]) -> None:
             raise invalid_field("signature", detail) from None
 
 
-def judge_url(policy: EgressPolicy, url: str) -> Target:
-    """Parse a URL and check it against the egress policy. Hostnames are not resolved, because DNS can change."""
-    judged = check_url(policy, url)
-    if isinstance(judged, Refusal):
-        raise refuse(ErrorCode.URL_REFUSED, judged.detail, reason=str(judged.reason))
-    return judged
-
-
 def _name_for(place: str, chance: bytes) -> str:
     suffix = f"-{chance.hex()}"
     return place[: LONGEST_NAME - len(suffix)] + suffix
 
 
-def _limit_faults(deps: ServiceDeps, body: EndpointNew | EndpointChange) -> Iterator[FieldFault]:
-    max_in_flight, timeout_seconds = body.max_in_flight, body.timeout_seconds
+def _limit_faults(deps: ServiceDeps, given: Mapping[str, Any]) -> Iterator[FieldFault]:
+    max_in_flight, timeout_seconds = given.get("max_in_flight"), given.get("timeout_seconds")
     limits = deps.limits
     if max_in_flight is not None and max_in_flight > limits.most_in_flight:
         detail = f"Must be at most {limits.most_in_flight}, which is half of RELAY_GLOBAL_CONCURRENCY."
@@ -152,13 +150,13 @@ def _limit_faults(deps: ServiceDeps, body: EndpointNew | EndpointChange) -> Iter
     if timeout_seconds is not None and timeout_seconds > limits.most_timeout_seconds:
         detail = f"Must be at most {limits.most_timeout_seconds:g} seconds to fit within RELAY_LEASE_SECS."
         yield FieldFault(pointer("timeout_seconds"), detail)
-    if body.retry is not None and (detail := _contradiction(limits.retry, body.retry)):
+    if given.get("retry") and (detail := _contradiction(limits.retry, given["retry"])):
         yield FieldFault(pointer("retry"), detail)
 
 
-def _contradiction(installation: RetryPolicy, body: RetryRule) -> str:
+def _contradiction(installation: RetryPolicy, rule: Mapping[str, object]) -> str:
     """Describe a conflict between the rule and the defaults that it overrides, or return an empty string."""
-    policy = installation.overridden(body.model_dump(exclude_unset=True))
+    policy = installation.overridden(rule)
     if policy.schedule:
         return ""
     if policy.base_seconds > policy.max_seconds:

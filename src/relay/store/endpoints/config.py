@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import fields
 from uuid import UUID
 
 import asyncpg
@@ -18,7 +19,6 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, Author, FieldChange, config_changes, config_details
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
-from relay.domain.endpoints.chat import credential_of
 from relay.domain.endpoints.config import (
     AckMode,
     Destination,
@@ -37,6 +37,7 @@ from relay.store.encryption.keys import put_away
 from relay.store.encryption.vault import Vault, VaultLocked
 from relay.store.journal import routing_rules
 from relay.store.journal.routing_rules import Snapshot
+from relay.transports.registry import DRIVERS
 
 ConfigChange = Callable[[EndpointConfig], EndpointConfig]
 """A function that derives the new configuration from the current one."""
@@ -64,17 +65,9 @@ class Endpoints:
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
             await put_away(connection, self._vault, secret_id, secret)
+            credential = DRIVERS[config.transport].token_fingerprint(secret)
             row = await _unique(
-                connection,
-                "insert_endpoint",
-                endpoint_id,
-                tenant,
-                config.name,
-                config.url,
-                config.transport,
-                *_traffic(config),
-                secret_id,
-                credential_of(config.transport, secret),
+                connection, "insert_endpoint", endpoint_id, tenant, _json(config), secret_id, credential
             )
             await connection.execute(statements.text("bump_rules"), endpoint_id)
             await self._enter(connection, row, AuditAction.ENDPOINT_CREATE, details=config_details(config))
@@ -108,13 +101,11 @@ class Endpoints:
             if row is None:
                 return None
             _require_revision(row, revisions)
-            old = _endpoint(row).config
+            old = _config(row)
             config = change(old)
             if config.url != row["url"]:
                 await connection.execute(statements.text("renew_lane"), tenant, endpoint_id)
-            row = await _unique(
-                connection, "update_endpoint", tenant, endpoint_id, config.name, config.url, *_traffic(config)
-            )
+            row = await _unique(connection, "update_endpoint", tenant, endpoint_id, _json(config))
             await connection.execute(statements.text("bump_rules"), endpoint_id)
             changes = config_changes(old, config)
             if changes:
@@ -174,7 +165,7 @@ class Endpoints:
                 return None
             _require_revision(locked, revisions)
             await put_away(connection, self._vault, secret_id, secret)
-            credential = credential_of(Transport(locked["transport"]), secret)
+            credential = DRIVERS[Transport(locked["transport"])].token_fingerprint(secret)
             row = await connection.fetchrow(
                 statements.text("rotate_secret"), tenant, endpoint_id, secret_id, overlap_seconds, credential
             )
@@ -297,18 +288,16 @@ def _at_most(limit: float, seconds: float | None) -> float | None:
     return None if seconds is None else min(seconds, limit)
 
 
-def _traffic(config: EndpointConfig) -> tuple[object, ...]:
-    return (
-        list(config.event_types),
-        config.rate_per_second,
-        config.burst,
-        config.max_in_flight,
-        config.timeout_seconds,
-        msgspec.json.encode(config.retry).decode() if config.retry is not None else None,
-        config.ack,
-        config.signature,
-        msgspec.json.encode(config.headers).decode(),
-    )
+def _json(config: EndpointConfig) -> str:
+    return msgspec.json.encode(config).decode()
+
+
+def _config(row: asyncpg.Record) -> EndpointConfig:
+    """Read each field of the configuration from the column with the same name."""
+    values = {field.name: row[field.name] for field in fields(EndpointConfig)}
+    values["retry"] = _RETRY.decode(row["retry"]) if row["retry"] else None
+    values["headers"] = _HEADERS.decode(row["headers"])
+    return msgspec.convert(values, EndpointConfig)
 
 
 def _endpoint(row: asyncpg.Record) -> Endpoint:
@@ -316,20 +305,7 @@ def _endpoint(row: asyncpg.Record) -> Endpoint:
         id=row["id"],
         tenant=row["tenant"],
         revision=row["revision"],
-        config=EndpointConfig(
-            name=row["name"],
-            url=row["url"],
-            transport=Transport(row["transport"]),
-            event_types=tuple(row["event_types"]),
-            rate_per_second=row["rate_per_second"],
-            burst=row["burst"],
-            max_in_flight=row["max_in_flight"],
-            timeout_seconds=row["timeout_seconds"],
-            retry=_RETRY.decode(row["retry"]) if row["retry"] else None,
-            ack=AckMode(row["ack"]),
-            signature=SignatureProfile(row["signature"]),
-            headers=_HEADERS.decode(row["headers"]),
-        ),
+        config=_config(row),
         state=EndpointState(row["status"]),
         state_reason=row["status_reason"],
         closed_by=row["lane_closed_by"],

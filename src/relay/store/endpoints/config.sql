@@ -1,14 +1,14 @@
 -- Endpoint configuration and secrets. Every statement that serves a user filters by tenant.
 
 -- name: insert_endpoint
--- parameters: id, tenant, name, url, transport, event_types, rate_per_second, burst, max_in_flight, timeout_seconds,
---             retry, ack, signature, headers, secret id, credential
+-- parameters: id, tenant, config as JSON, secret id, credential
 -- index: endpoints_name
 with made as (
-    insert into endpoints (id, tenant, name, url, transport, event_types, rate_per_second, burst, max_in_flight,
-                           timeout_seconds, retry, ack, signature, headers, secret_id, credential)
-    values ($1, $2, $3, $4, $5::text::transport, $6, $7, $8, $9, $10, $11::text::jsonb, $12::text::ack_mode,
-            $13::text::signature_profile, $14::text::jsonb, $15, $16)
+    insert into endpoints (id, tenant, secret_id, credential, name, url, transport, event_types, rate_per_second, burst,
+                           max_in_flight, timeout_seconds, retry, ack, signature, headers)
+    select $1, $2, $4, $5, c.name, c.url, c.transport, c.event_types, c.rate_per_second, c.burst,
+           c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers
+    from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
     returning *
 ), state as (
     insert into endpoint_state (endpoint_id) select m.id from made m
@@ -52,13 +52,13 @@ where e.tenant = $1 and e.id < $2 and e.removed_at is null and ($4::text is null
 order by e.id desc limit $3;
 
 -- name: update_endpoint
--- parameters: tenant, id, name, url, event_types, rate_per_second, burst, max_in_flight, timeout_seconds, retry, ack,
---             signature, headers
+-- parameters: tenant, id, config as JSON
 -- index: endpoints_page
 update endpoints e
-set name = $3, url = $4, event_types = $5, rate_per_second = $6, burst = $7, max_in_flight = $8, timeout_seconds = $9,
-    retry = $10::text::jsonb, ack = $11::text::ack_mode, signature = $12::text::signature_profile,
-    headers = $13::text::jsonb, revision = e.revision + 1, updated_at = now()
+set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c.rate_per_second, burst = c.burst,
+    max_in_flight = c.max_in_flight, timeout_seconds = c.timeout_seconds, retry = c.retry, ack = c.ack,
+    signature = c.signature, headers = c.headers, revision = e.revision + 1, updated_at = now()
+from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
 returning e.*, e.lane_closed_by, e.lane_opens_at;
 

@@ -1,0 +1,189 @@
+"""Validation, defaults and requests that are common to chat endpoints.
+
+A chat URL identifies only the chat, as in `telegram://-1001234567890`. The token is the endpoint's secret, and the
+platform's base URL is a setting. The chat ID and the token are inserted into a request path, so only forms that need no
+escaping are accepted. The token is sent only in the request URL.
+"""
+
+# ruff: noqa: ARG002 - all drivers share the same method signatures
+
+from __future__ import annotations
+
+import re
+from abc import abstractmethod
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from hashlib import sha256
+from urllib.parse import unquote
+
+import msgspec
+
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.backoff import FOR_A_DAY
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.request import OutboundRequest, SendFacts
+from relay.domain.egress.policy import EgressPolicy, check_url
+from relay.domain.egress.rejection import Refusal, RefusalReason
+from relay.domain.egress.url import Target, read_target
+from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, Transport
+from relay.domain.endpoints.signing import InvalidSecret
+from relay.transports.base import Platforms, Prepared, TransportDriver, ValidUrl
+from relay.transports.redaction import STARS, Hidden
+
+LONGEST_TOKEN = 256
+
+CHAT_DEFAULTS: Mapping[str, object] = {
+    "max_in_flight": 1,
+    "rate_per_second": 2.0,
+    "burst": 3,
+    "retry": dict(FOR_A_DAY),
+    "signature": SignatureProfile.NONE,
+}
+"""With one message in flight, a rate-limiting platform returns one 429 instead of many, and messages arrive in order
+unless one is retried. The rate is slightly below Discord's limit per webhook, because each 429 counts toward an IP ban.
+Rate limiting can last for hours during a backlog, so retries span a day.
+"""
+
+_SCHEME = re.compile(r"([A-Za-z][A-Za-z0-9+.-]*)://")
+
+
+class ChatDriver(TransportDriver):
+    """The base class of chat transports."""
+
+    name: Transport
+    public_urls: tuple[str, ...]
+    """The platform's public base URLs. Their subdomains also match."""
+    url_help: str
+    """The error message for an invalid chat URL."""
+    token_format: re.Pattern[str]
+    """A valid token. The group `secret` is the part that must not be shown."""
+    credential_help: str
+    """The error message for an invalid token."""
+    log_redaction: tuple[str, re.Pattern[str]]
+    """A required substring and a pattern that finds a token in a log line. The group `kept` is not redacted."""
+
+    @abstractmethod
+    def is_chat_id(self, text: str) -> bool: ...
+
+    @abstractmethod
+    def exposed_token_error(self, path: str) -> str | None:
+        """Return an error message if a path below the base URL contains a token. The message must not quote it."""
+
+    @abstractmethod
+    def request_path(self, chat_id: str, token: str) -> str:
+        """Return the path below the base URL that messages are posted to."""
+
+    @abstractmethod
+    def message(self, chat_id: str, claimed: ClaimedDelivery) -> object:
+        """Return the JSON body of a delivery."""
+
+    @abstractmethod
+    def interpret(self, result: SendFacts) -> SendFacts:
+        """Add the meaning of the platform's response to the result."""
+
+    def has_scheme(self, url: str) -> bool:
+        scheme = _SCHEME.match(url)
+        return scheme is not None and scheme[1].lower() == self.name
+
+    def parse_url(self, url: str) -> str | Refusal:
+        """Return the chat ID in an endpoint's URL. Never raises."""
+        if not self.has_scheme(url):
+            return Refusal(RefusalReason.SCHEME, self.url_help)
+        chat_id = url.partition("://")[2]
+        return chat_id if self.is_chat_id(chat_id) else Refusal(RefusalReason.HOST, self.url_help)
+
+    def parse_token(self, text: str) -> str:
+        """Return the secret part of a token, or raise `InvalidSecret` without quoting it."""
+        match = self.token_format.fullmatch(text) if len(text) <= LONGEST_TOKEN else None
+        if match is None:
+            raise InvalidSecret(f"{self.credential_help}; at most {LONGEST_TOKEN} characters")
+        return match["secret"]
+
+    def reject_token_in_url(self, target: Target, platforms: Platforms) -> Refusal | None:
+        """Reject an HTTP URL that points to this platform and contains a token."""
+        path = unquote(target.path.partition("?")[0])
+        for base in map(read_target, (*self.public_urls, getattr(platforms, self.name))):
+            if isinstance(base, Target) and (target.host == base.host or target.host.endswith(f".{base.host}")):
+                prefix = base.path.rstrip("/")
+                if path.startswith(prefix) and (error := self.exposed_token_error(path.removeprefix(prefix))):
+                    return Refusal(RefusalReason.CREDENTIAL, error)
+        return None
+
+    def option_errors(self, given: Mapping[str, object]) -> Iterator[tuple[str, str]]:
+        if given.get("signature", SignatureProfile.NONE) is not SignatureProfile.NONE:
+            yield "signature", f"Messages to {self.name} are not signed. Omit `signature`."
+        if given.get("headers"):
+            yield "headers", f"Custom headers are not supported for {self.name}. Omit `headers`."
+        if given.get("ack", AckMode.RESPONSE) is not AckMode.RESPONSE:
+            yield "ack", f"Explicit acknowledgments are not supported for {self.name}. Use `response`."
+
+    def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | Refusal:
+        chat_id = self.parse_url(url)
+        if isinstance(chat_id, Refusal):
+            return chat_id
+        target = check_url(policy, self._request_url(platforms, chat_id, STARS))
+        if isinstance(target, Refusal):
+            return Refusal(target.reason, f"RELAY_{self.name.upper()}_URL points to a blocked address: {target.detail}")
+        return ValidUrl(f"{self.name}://{chat_id}", self.name)
+
+    def validate_secret(self, text: str | None, signature: SignatureProfile) -> Secret:
+        token = text or ""
+        self.parse_token(token)
+        return Secret(token)
+
+    def token_fingerprint(self, secret: Secret) -> bytes:
+        # A 429 for one endpoint applies to all endpoints that use the same token.
+        return sha256(f"{self.name}:{secret.expose()}".encode()).digest()
+
+    def server_url(self, url: str, platforms: Platforms) -> str:
+        chat_id = self.parse_url(url)
+        return url if isinstance(chat_id, Refusal) else self._request_url(platforms, chat_id, STARS)
+
+    def prepare(
+        self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool
+    ) -> Prepared:
+        token = destination.secret.expose()
+        redactor = Hidden([self.parse_token(token)])
+        chat_id = self.parse_url(destination.url)
+        if isinstance(chat_id, Refusal):
+            raise ValueError(chat_id.detail)  # noqa: TRY004 - the URL's value is wrong, not its type
+        return ChatDestination(
+            driver=self,
+            chat_id=chat_id,
+            url=self._request_url(platforms, chat_id, token),
+            display_url=self._request_url(platforms, chat_id, STARS),
+            redactor=redactor,
+            headers=(("Content-Type", "application/json"), ("User-Agent", user_agent)),
+            timeout_seconds=timeout_seconds if destination.timeout_seconds is None else destination.timeout_seconds,
+            silence_seconds=destination.timeout_seconds or 0.0,
+        )
+
+    def _request_url(self, platforms: Platforms, chat_id: str, token: str) -> str:
+        return f"{getattr(platforms, self.name)}{self.request_path(chat_id, token)}"
+
+
+@dataclass(frozen=True, slots=True)
+class ChatDestination:
+    """A chat with the precomputed parts of its requests."""
+
+    driver: ChatDriver
+    chat_id: str
+    url: str = field(repr=False)
+    display_url: str
+    redactor: Hidden = field(repr=False)
+    headers: tuple[tuple[str, str], ...]
+    timeout_seconds: float
+    silence_seconds: float
+
+    def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
+        return OutboundRequest(
+            url=self.url,
+            display_url=self.display_url,
+            headers=self.headers,
+            body=msgspec.json.encode(self.driver.message(self.chat_id, claimed)),
+            timeout_seconds=self.timeout_seconds,
+            silence_seconds=self.silence_seconds,
+        )
+
+    def read(self, facts: SendFacts) -> SendFacts:
+        return facts if facts.status_code is None else self.redactor.taken_out_of(self.driver.interpret(facts))

@@ -1,0 +1,45 @@
+"""Helpers for interpreting a chat platform's JSON response."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+
+import msgspec
+
+from relay.domain.delivery.request import Meaning, SendFacts
+
+_MAX_DETAIL_LENGTH = 300
+"""Maximum number of characters kept from a platform's error message."""
+
+_MAX_RETRY_AFTER_SECONDS = 1e9
+"""Longer delays are reduced to this. Classification applies a lower cap later."""
+
+_decode = msgspec.json.Decoder(dict[str, object]).decode
+
+
+def json_body(result: SendFacts) -> Mapping[str, object]:
+    """Return the response's JSON object, or an empty one if it is missing or truncated."""
+    try:
+        return _decode(result.snippet)
+    except (msgspec.DecodeError, RecursionError):
+        return {}
+
+
+def with_retry_after(result: SendFacts, requested: object) -> SendFacts:
+    """Add the requested seconds, rounded up, as the first `Retry-After`, unless a header already asks for as long."""
+    if isinstance(requested, bool) or not isinstance(requested, int | float) or not requested > 0:
+        return result
+    seconds = math.ceil(min(requested, _MAX_RETRY_AFTER_SECONDS))
+    for name, value in result.headers:
+        if name == "retry-after" and value.isascii() and value.isdigit() and int(value[:12]) >= seconds:
+            return result
+    return result._replace(headers=(("retry-after", str(seconds)), *result.headers))
+
+
+def with_detail(result: SendFacts, message: object, *, status: Meaning | None = None, advice: str = "") -> SendFacts:
+    """Set the result's detail to the platform's message followed by `advice`, and set its platform status."""
+    text = message if isinstance(message, str) else ""
+    text = "".join(character if character.isprintable() else " " for character in text[:_MAX_DETAIL_LENGTH]).strip()
+    detail = "; ".join(filter(None, (text or result.detail, advice)))
+    return result._replace(detail=detail, meaning=status or result.meaning)

@@ -1,0 +1,164 @@
+"""Render a payload as the text of a chat message.
+
+JSON is indented, but numbers, escapes, key order and duplicate keys are preserved. The text is never empty. Truncated
+text ends with an ellipsis and is cut between grapheme clusters, unless a cluster is unreasonably long.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from collections.abc import Iterator
+from dataclasses import dataclass
+from enum import Enum
+
+import msgspec
+
+MARK = "\N{HORIZONTAL ELLIPSIS}"
+
+_MAX_PAYLOAD_BYTES = 64 * 1024
+"""How much of a payload is read. This is far more than fits in any message."""
+
+_MAX_INDENT = 8
+"""Deeper levels of nesting are not indented further."""
+
+_MAX_CLUSTER_LENGTH = 64
+"""Maximum number of code points dropped to avoid splitting a grapheme cluster."""
+
+_ZERO_WIDTH_JOINER = "\N{ZERO WIDTH JOINER}"
+# The last token of truncated text may be an unterminated string. Whitespace between tokens is skipped.
+_JSON_TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"?|[{}\[\]:,]|[^\s"{}\[\]:,]+')
+# Platforms drop, replace or reject control characters, so show their Unicode control pictures instead.
+_CONTROL_PICTURES = {code: 0x2400 + code for code in range(32) if chr(code) not in "\t\n"} | {0x7F: 0x2421}
+
+
+class Unit(Enum):
+    """The unit of a platform's length limit."""
+
+    UTF16 = "UTF-16 code units"
+    CODE_POINTS = "code points"
+
+
+def width(text: str, unit: Unit) -> int:
+    return len(text) if unit is Unit.CODE_POINTS else len(text) + sum(character > "\uffff" for character in text)
+
+
+def fitted(text: str, limit: int, unit: Unit, *, is_whole: bool = True) -> str:
+    """Truncate text to the limit. Add an ellipsis if it is too long or was already incomplete."""
+    if is_whole and width(text, unit) <= limit:
+        return text
+    end = _fitting_length(text, limit - width(MARK, unit), unit)
+    return text[: _boundary(text, end)] + MARK
+
+
+@dataclass(frozen=True, slots=True)
+class Readable:
+    """A payload rendered as text. `is_note` means that the text describes an empty or binary payload."""
+
+    text: str
+    is_whole: bool = True
+    is_json: bool = False
+    is_note: bool = False
+
+
+def readable(payload: bytes, content_type: str) -> Readable:
+    """Decode a payload for display, or describe it if it is empty or binary."""
+    if not payload:
+        return Readable("(no payload)", is_note=True)
+    media_type = content_type.partition(";")[0].strip().lower()
+    head = payload[:_MAX_PAYLOAD_BYTES]
+    try:
+        text = head.decode("utf-8-sig")
+    except UnicodeDecodeError as error:
+        if len(head) == len(payload) or error.reason != "unexpected end of data":
+            return Readable(
+                f"({len(payload)} bytes, not UTF-8, {_show_controls(media_type) or 'of no type'})", is_note=True
+            )
+        text = head[: error.start].decode("utf-8-sig")
+    is_whole = len(head) == len(payload)
+    if media_type.endswith(("/json", "+json")) and _is_json(payload):
+        return Readable(_indent_json(text), is_whole, is_json=True)
+    return Readable(_show_controls(text), is_whole)
+
+
+def _show_controls(text: str) -> str:
+    return text.replace("\r\n", "\n").translate(_CONTROL_PICTURES)
+
+
+def _is_json(payload: bytes) -> bool:
+    try:
+        msgspec.json.decode(payload, type=msgspec.Raw)
+    except (msgspec.DecodeError, RecursionError):
+        return False
+    return True
+
+
+def _indent_json(text: str) -> str:
+    """Indent JSON without changing its tokens. The text may be truncated anywhere."""
+    return "".join(_indented_tokens(_JSON_TOKEN.findall(text)))
+
+
+def _indented_tokens(parts: list[str]) -> Iterator[str]:
+    depth = 0
+    before = ""
+    for part in parts:
+        if part in "}]":
+            depth -= 1
+            if before not in "{[":
+                yield _newline(depth)
+        elif before in ("{", "[", ","):
+            yield _newline(depth)
+        yield ": " if part == ":" else part
+        if part in "{[":
+            depth += 1
+        before = part
+
+
+def _newline(depth: int) -> str:
+    return "\n" + "  " * min(depth, _MAX_INDENT)
+
+
+def _fitting_length(text: str, limit: int, unit: Unit) -> int:
+    """Return how many of the text's code points fit within the limit."""
+    if unit is Unit.CODE_POINTS:
+        return min(limit, len(text))
+    used = 0
+    for index, character in enumerate(text):
+        used += 2 if character > "\uffff" else 1
+        if used > limit:
+            return index
+    return len(text)
+
+
+def _boundary(text: str, end: int) -> int:
+    """Return the last grapheme boundary up to `end`, following the main rules of UAX 29, or `end` if none is near."""
+    if end >= len(text):
+        return end
+    for index in range(end, max(end - _MAX_CLUSTER_LENGTH, 0), -1):
+        if not _continues_cluster(text, index):
+            return index
+    return end
+
+
+def _continues_cluster(text: str, index: int) -> bool:
+    """Return whether the character at `index` is in the same grapheme cluster as the previous one."""
+    before, after = text[index - 1], text[index]
+    if _ZERO_WIDTH_JOINER in (before, after) or _extends(after):
+        return True
+    if not (_is_regional_indicator(before) and _is_regional_indicator(after)):
+        return False
+    start = index
+    while start > 0 and _is_regional_indicator(text[start - 1]):
+        start -= 1
+    return (index - start) % 2 == 1
+
+
+def _extends(character: str) -> bool:
+    """Return whether a character modifies the previous one: an accent, variation selector, skin tone or flag tag."""
+    if unicodedata.category(character) in ("Mn", "Me", "Mc"):
+        return True
+    return "\U0001f3fb" <= character <= "\U0001f3ff" or "\U000e0020" <= character <= "\U000e007f"
+
+
+def _is_regional_indicator(character: str) -> bool:
+    return "\U0001f1e6" <= character <= "\U0001f1ff"

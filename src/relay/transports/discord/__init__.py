@@ -1,0 +1,1 @@
+"""The `discord` transport: messages through a Discord webhook."""

@@ -1,0 +1,124 @@
+"""Build an HTTP delivery: the exact payload, its signature, and headers that identify the delivery and attempt.
+
+Each header name appears once, unless the event's producer repeated it. Header values contain only visible ASCII, spaces
+and tabs.
+"""
+
+from __future__ import annotations
+
+from base64 import b64encode
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+
+from relay.domain import ids
+from relay.domain.delivery.headers import wire_id, wire_value
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.request import OutboundRequest, SendFacts
+from relay.domain.delivery.trace_context import next_traceparent, read_traceparent
+from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.signing import Signer
+from relay.domain.endpoints.signing import prepare as prepare_signer
+from relay.transports.http.redaction import SIGNATURE, build_redactor, display_url
+from relay.transports.redaction import Hidden
+
+Headers = tuple[tuple[str, str], ...]
+
+
+@dataclass(frozen=True, slots=True)
+class HttpDestination:
+    """An HTTP destination with the precomputed parts of its requests.
+
+    `overlap_signer` also signs with the previous secret, if there is one. `traces` samples traces that start here.
+    """
+
+    revision: int
+    url: str = field(repr=False)
+    display_url: str
+    static_headers: Headers = field(repr=False)
+    signer: Signer
+    overlap_signer: Signer
+    timeout_seconds: float
+    silence_seconds: float
+    redactor: Hidden = field(repr=False)
+    traces: bool = False
+
+    def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
+        return build(claimed, self, timestamp=timestamp, entropy=entropy)
+
+    def read(self, facts: SendFacts) -> SendFacts:
+        """Redact any credentials and signatures that the receiver echoed."""
+        facts = self.redactor.taken_out_of(facts)
+        snippet = facts.snippet
+        if b"v1" not in snippet and b"sha256=" not in snippet:
+            return facts
+        unsigned = SIGNATURE.sub(rb"\g<kept>***", snippet)
+        return facts if unsigned == snippet else facts._replace(snippet=unsigned)
+
+
+def prepare(
+    destination: Destination, *, user_agent: str, timeout_seconds: float, traces: bool = False
+) -> HttpDestination:
+    """Precompute a destination's requests. Raise `ValueError` if a secret is invalid for the signature profile."""
+    secrets = (destination.secret,)
+    signer = prepare_signer(destination.signature, secrets)
+    overlap_signer = signer
+    if destination.previous_secret is not None:
+        overlap_signer = prepare_signer(destination.signature, (*secrets, destination.previous_secret))
+    return HttpDestination(
+        revision=destination.revision,
+        url=destination.url,
+        display_url=display_url(destination.url),
+        static_headers=(("User-Agent", user_agent), *destination.headers),
+        signer=signer,
+        overlap_signer=overlap_signer,
+        timeout_seconds=timeout_seconds if destination.timeout_seconds is None else destination.timeout_seconds,
+        silence_seconds=destination.timeout_seconds or 0.0,
+        redactor=build_redactor(destination),
+        traces=traces,
+    )
+
+
+def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int, entropy: bytes) -> OutboundRequest:
+    # A delivery that was claimed before a rotation does not have `sign_with_previous` set, so compare revisions too.
+    rotating = claimed.sign_with_previous or claimed.endpoint_revision < prepared.revision
+    signer = prepared.overlap_signer if rotating else prepared.signer
+    return OutboundRequest(
+        url=prepared.url,
+        display_url=prepared.display_url,
+        headers=(
+            ("Content-Type", wire_value(claimed.content_type)),
+            *signer.headers(timestamp, claimed.id, claimed.type, claimed.payload),
+            ("Relay-Delivery-Id", str(claimed.id)),
+            ("Relay-Receipt-Id", ids.write(ids.RECEIPT, claimed.receipt_id)),
+            ("Relay-Event-Id", wire_id(claimed.event_id)),
+            ("Relay-Event-Type", claimed.type),
+            ("Relay-Received-At", _rfc3339(claimed.received_at)),
+            ("Relay-Journal-Position", str(claimed.position)),
+            ("Relay-Attempt", str(claimed.attempt)),
+            ("Relay-Generation", str(claimed.generation)),
+            ("Relay-Hops", str(claimed.hops + 1)),
+            ("Content-Digest", f"sha-256=:{b64encode(claimed.payload_sha256).decode()}:"),
+            *_forwarded_headers(claimed.forwarded, entropy, prepared.traces),
+            *prepared.static_headers,
+        ),
+        body=claimed.payload,
+        timeout_seconds=prepared.timeout_seconds,
+        silence_seconds=prepared.silence_seconds,
+    )
+
+
+def _rfc3339(time: datetime) -> str:
+    return time.astimezone(UTC).isoformat(timespec="milliseconds").removesuffix("+00:00") + "Z"
+
+
+def _forwarded_headers(forwarded: Headers, entropy: bytes, traces: bool) -> Headers:
+    """Return the event's CloudEvents headers, and its trace context with this attempt as the parent."""
+    if not forwarded:
+        return (("traceparent", next_traceparent(None, entropy, roots_sampled=traces)),)
+    by_name = dict(forwarded)
+    parent = read_traceparent(by_name.get("traceparent", ""))
+    headers = [("traceparent", next_traceparent(parent, entropy, roots_sampled=traces))]
+    for name, value in forwarded:
+        if name.startswith("ce-") or (name == "tracestate" and parent is not None):
+            headers.append((name, wire_value(value)))
+    return tuple(headers)

@@ -1,0 +1,1 @@
+"""The `telegram` transport: messages from a Telegram bot."""
