@@ -1,0 +1,12 @@
+-- Return the tokens in an endpoint's rate limit bucket at `p_now`.
+--
+-- The bucket refills at `rate_per_second` up to `burst`. It counts as full if it has never been used, or if its
+-- timestamp is more than a minute in the future, which means that the clock was set back.
+create or replace function available_tokens(e endpoints, s endpoint_state, p_now timestamptz) returns double precision
+language sql stable as $$
+    select case when s.tokens_at > p_now + interval '1 minute' then e.burst else least(
+        e.burst,
+        coalesce(s.tokens, e.burst)
+            + e.rate_per_second * greatest(extract(epoch from p_now - s.tokens_at), 0)::double precision
+    ) end
+$$;

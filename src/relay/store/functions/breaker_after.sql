@@ -1,0 +1,48 @@
+-- Return an endpoint's state after applying one attempt to its circuit breaker.
+--
+-- `p_answered` is true for a success, false for a failure, and null for a result that says nothing about the endpoint.
+-- A closed breaker opens after `p_threshold` consecutive failures, and ignores attempts that began before it last
+-- opened. An open breaker ignores all attempts. A half-open breaker reacts only to its probe: success closes it,
+-- failure reopens it, and null allows another probe immediately. The cooldown doubles with each consecutive trip, up to
+-- `p_max_cooldown` seconds.
+--
+-- This mirrors domain/delivery/circuit_breaker.py.
+create or replace function breaker_after(
+    s endpoint_state, p_token uuid, p_began timestamptz, p_answered boolean, p_threshold integer,
+    p_cooldown double precision, p_max_cooldown double precision, p_now timestamptz
+) returns endpoint_state language plpgsql immutable as $$
+begin
+    if s.breaker = 'half_open' then
+        if s.probe_token is distinct from p_token then
+            return s;
+        end if;
+        s.probe_token := null;
+        s.probe_until := null;
+        s.cooldown_until := p_now;
+        if p_answered is null then
+            s.breaker := 'open';
+            return s;
+        elsif p_answered then
+            s.breaker := 'closed';
+            s.failures := 0;
+            s.trips := 0;
+            return s;
+        end if;
+    elsif s.breaker = 'open' or p_answered is null or p_began < s.opened_at then
+        return s;
+    elsif p_answered then
+        s.failures := 0;
+        s.trips := 0;
+        return s;
+    elsif s.failures + 1 < p_threshold then
+        s.failures := s.failures + 1;
+        return s;
+    end if;
+    s.breaker := 'open';
+    s.failures := 0;
+    s.trips := s.trips + 1;
+    s.opened_at := p_now;
+    s.cooldown_until := p_now
+        + least(p_cooldown * 2.0::double precision ^ least(s.trips - 1, 1000), p_max_cooldown) * interval '1 second';
+    return s;
+end $$;

@@ -1,0 +1,14 @@
+-- Return when the last of an endpoint's timed blocks ends: a hold, the circuit breaker or the rate limit.
+--
+-- The result can be in the past, or null if the endpoint was never blocked. The breaker counts only if `p_breaker` is
+-- set.
+create or replace function opens_at(e endpoints, s endpoint_state, p_breaker boolean) returns timestamptz
+language sql stable as $$
+    select greatest(
+        s.held_until,
+        case when p_breaker then s.cooldown_until end,
+        case when p_breaker and s.breaker = 'half_open' then s.probe_until end,
+        case when s.tokens + 1e-9 < 1
+             then s.tokens_at + least((1 - s.tokens) / e.rate_per_second, 1e9) * interval '1 second' end
+    )
+$$;

@@ -1,0 +1,20 @@
+-- Return the receipt ids in a range that have outstanding work.
+--
+-- That means a pending, in-flight or undiscarded dead delivery, or an unrouted event in the dead-letter queue. At most
+-- `p_most` deliveries and `p_most` unrouted events are read per tenant.
+create or replace function owed_between(p_first uuid, p_last uuid, p_most integer) returns table (id uuid) language sql stable as $$
+    select d.receipt_id from tenants t
+    cross join lateral (
+        select d0.receipt_id from deliveries d0
+        where d0.tenant = t.id and d0.id between p_first and p_last
+          and d0.status in ('pending', 'in_flight', 'dead') and d0.discarded_at is null
+        limit p_most
+    ) d
+    union
+    select u.id from tenants t
+    cross join lateral (
+        select r0.id from receipts r0
+        where r0.tenant = t.id and r0.id between p_first and p_last and r0.unrouted_at is not null
+        limit p_most
+    ) u
+$$;

@@ -1,0 +1,13 @@
+-- Return the partitions of `p_parent` with their bounds in UTC. `from_at` is inclusive and `below_at` is exclusive.
+--
+-- A bound is null for the default partition or an unbounded side.
+create or replace function partitions_of(p_parent text)
+returns table (child regclass, from_at timestamptz, below_at timestamptz, is_default boolean)
+language sql stable set timezone = 'UTC' as $$
+    select c.oid::regclass, substring(b.bounds from 'FROM \(''([^'']+)''\)')::timestamptz,
+           substring(b.bounds from 'TO \(''([^'']+)''\)')::timestamptz, b.bounds = 'DEFAULT'
+    from pg_inherits i
+    join pg_class c on c.oid = i.inhrelid
+    cross join lateral (select pg_get_expr(c.relpartbound, c.oid) as bounds) b
+    where i.inhparent = to_regclass(p_parent)
+$$;

@@ -1,0 +1,43 @@
+-- Delete the receipts, deliveries and past generations of a day's pruned events.
+--
+-- Process about `p_batch` rows with ids after `p_after` and up to `p_last`. Receipts with a pending or in-flight
+-- delivery are kept. Return the next cursor and the counts, or no row if nothing is left.
+create or replace function sweep_pruned_day(p_day date, p_after uuid, p_last uuid, p_batch integer)
+returns table (reached uuid, receipts bigint, deliveries bigint) language plpgsql as $$
+#variable_conflict use_column
+declare
+    over uuid[];
+    furthest uuid;
+    parts uuid[];
+    swept bigint;
+    parts_swept bigint;
+begin
+    select array_agg(n.id), max(n.id::text)::uuid into over, furthest
+    from (
+        select c.id, sum(greatest(c.expected, 1)) over (order by c.id) - greatest(c.expected, 1) as before
+        from (
+            select r.id, r.expected from receipts r
+            where r.id > p_after and r.id <= p_last and r.journal_day = p_day
+              and not exists (select from journal j where j.day = p_day and j.receipt_id = r.id)
+            order by r.id limit p_batch
+        ) c
+    ) n
+    where n.before < p_batch;
+    if over is null then
+        return;
+    end if;
+    parts := deliveries_of(over);
+    perform from deliveries d where d.id = any (parts) order by d.id for update of d;
+    perform from receipts r where r.id = any (over) order by r.id for update;
+    over := array(select x.id from unnest(over) as x (id)
+                  except
+                  select d.receipt_id from deliveries d
+                  where d.id = any (parts) and d.status in ('pending', 'in_flight'));
+    parts := deliveries_of(over);
+    delete from past_generations g where g.delivery_id = any (parts);
+    delete from deliveries d where d.id = any (parts);
+    get diagnostics parts_swept = row_count;
+    delete from receipts r where r.id = any (over);
+    get diagnostics swept = row_count;
+    return query select furthest, swept, parts_swept;
+end $$;
