@@ -1,7 +1,6 @@
-"""Migrations: forward only, one file each, applied once and in order.
+"""Apply forward-only migrations, once each and in order.
 
-Owns the list of what was applied. Invariant: a file that was applied never changes (its hash is compared), and two
-processes that migrate at once do it one after the other.
+An applied file must never change, and its hash is checked. An advisory lock serializes concurrent runs.
 """
 
 from __future__ import annotations
@@ -15,8 +14,9 @@ from relay.store.db.database import Connection, Database, throw_away, transactio
 from relay.store.db.errors import NotMigrated
 
 MIGRATION_SECONDS = 86_400.0
-"""What migrating may take, waiting for another process that does it included: the bound with which its pool is to be
-opened. Rewriting a large table takes its time, and a bound that ends it would only have it done over again."""
+"""Timeout for the pool that runs migrations, including any wait for another process. It is long because rewriting a
+large table is slow, and a timeout would only force the work to start over.
+"""
 
 _LOCK = 0x52454C41
 _TABLE = """
@@ -30,7 +30,7 @@ create table if not exists schema_migrations (
 
 @dataclass(frozen=True, slots=True)
 class Migration:
-    """One file of `migrations/`: its number, its name and its SQL."""
+    """A file in `migrations/`."""
 
     number: int
     name: str
@@ -38,12 +38,12 @@ class Migration:
 
     @property
     def sha256(self) -> bytes:
-        """The hash by which a later change of an applied file is noticed."""
+        """The hash used to detect changes to an applied migration."""
         return hashlib.sha256(self.sql.encode()).digest()
 
 
 def migrations() -> list[Migration]:
-    """All migrations of this version of Relay, in order."""
+    """Return this version's migrations in order."""
     entries = sorted(files("relay.store").joinpath("migrations").iterdir(), key=lambda entry: entry.name)
     return [
         Migration(int(entry.name[:4]), entry.name.removesuffix(".sql"), entry.read_text(encoding="utf-8"))
@@ -53,27 +53,26 @@ def migrations() -> list[Migration]:
 
 
 def _nobody(_: str) -> None:
-    """Nobody wants to know how it goes."""
+    """Discard the progress message."""
 
 
 async def migrate(database: Database, tell: Callable[[str], None] = _nobody) -> list[str]:
-    """Apply what is missing, each migration in a transaction of its own; answers the names applied now.
+    """Apply each missing migration in its own transaction, and return the names applied.
 
-    `tell` is told in words what is being done or waited for, before it is: of a new database once.
-
-    Raises `NotMigrated` if an applied migration differs from this version's file, or is unknown to it.
+    `report` receives a progress message before each step, or a single message for a new database. Raise `NotMigrated`
+    if an applied migration is unknown to this version or differs from its file.
     """
     applied = []
     async with database.connection() as connection:
         if not await connection.fetchval("select pg_try_advisory_lock($1)", _LOCK):
-            tell("another process is migrating the database; waiting for it to end")
+            tell("waiting for another process to finish migrating the database")
             await connection.execute("select pg_advisory_lock($1)", _LOCK)
         try:
             await connection.execute(_TABLE)
             missing = await _missing(connection)
             is_new = len(missing) == len(migrations())
             if is_new:
-                tell(f"making the tables ({len(missing)} migrations)")
+                tell(f"creating tables ({len(missing)} migrations)")
             for migration in missing:
                 if not is_new:
                     tell(f"applying {migration.name}")
@@ -87,7 +86,7 @@ async def migrate(database: Database, tell: Callable[[str], None] = _nobody) -> 
                     )
                 applied.append(migration.name)
         except BaseException:
-            # the lock goes with the session, whatever state that is in
+            # Closing the session releases the lock, whatever state the session is in.
             throw_away(connection)
             raise
         await connection.execute("select pg_advisory_unlock($1)", _LOCK)
@@ -95,12 +94,12 @@ async def migrate(database: Database, tell: Callable[[str], None] = _nobody) -> 
 
 
 async def check_migrated(database: Database) -> None:
-    """Raises `NotMigrated`, naming the command to run, unless the database is exactly as this version wants it."""
+    """Raise `NotMigrated` unless exactly this version's migrations have been applied."""
     async with database.connection() as connection:
         known = await connection.fetchval("select to_regclass('schema_migrations') is not null")
         missing = await _missing(connection) if known else migrations()
     if missing:
-        raise NotMigrated(f"the database lacks {len(missing)} migration(s): run `relay migrate`")
+        raise NotMigrated(f"the database is missing {len(missing)} migration(s): run `relay migrate`")
 
 
 async def _missing(connection: Connection) -> list[Migration]:
@@ -112,5 +111,7 @@ async def _missing(connection: Connection) -> list[Migration]:
         raise NotMigrated(f"the database has migration {max(unknown)}, which this version does not know: upgrade Relay")
     for migration in ours:
         if applied.get(migration.number, migration.sha256) != migration.sha256:
-            raise NotMigrated(f"migration {migration.name} was applied from another text than this version's")
+            raise NotMigrated(
+                f"migration {migration.name} in the database differs from the one in this version of Relay"
+            )
     return [migration for migration in ours if migration.number not in applied]

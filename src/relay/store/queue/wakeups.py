@@ -1,8 +1,7 @@
-"""Wake-ups: "something is due", sent from gateways to dispatchers.
+"""Wake dispatchers with LISTEN/NOTIFY when deliveries become due.
 
-Owns the channel. A wake-up is a hint and may get lost: the poll is the truth. It is sent from a transaction of its
-own, since NOTIFY takes a lock of the whole server at commit, and names nothing: whoever is woken looks at every open
-lane. Invariant: losing every wake-up delays deliveries and loses none; a listener whose link has died finds out.
+A wake-up is only a hint. Dispatchers also poll, so a lost wake-up delays deliveries but loses none. It has no payload,
+and it is sent in its own transaction because NOTIFY takes a server-wide lock at commit.
 """
 
 from __future__ import annotations
@@ -17,39 +16,39 @@ from relay.store.db.database import CONNECT_TIMEOUT, Database
 CHANNEL = "relay_wakeups"
 
 QUIET_SECONDS = 30.0
-"""After how long without news the listener asks whether its connection lives: a link may die without a word."""
+"""Interval between the listener's pings, which detect a silently dropped connection."""
 
 ANSWER_SECONDS = 5.0
-"""How long the answer may take."""
+"""Timeout for a ping."""
 
 
 class WakeupSender:
-    """Sends wake-ups over a pool with lazy commits."""
+    """A sender of wake-ups. Its pool should commit asynchronously."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     async def send(self) -> None:
-        """Tell every dispatcher that something is due. Raises `StoreUnavailable`."""
+        """Wake all dispatchers. Can raise `StoreUnavailable`."""
         async with self._database.connection() as connection:
             await connection.execute("select pg_notify($1, '')", CHANNEL)
 
 
 def _nobody() -> None:
-    """Nobody wants to know that the connection lives."""
+    """Do nothing."""
 
 
 class WakeupListener:
-    """Listens on a connection of its own and says so when that connection is lost."""
+    """A listener for wake-ups on a dedicated connection."""
 
     def __init__(self, dsn: str, *, name: str) -> None:
         self._dsn = dsn
         self._name = name
 
     async def listen(self, on_wakeup: Callable[[], None], on_answer: Callable[[], None] = _nobody) -> None:
-        """Call `on_wakeup` for each wake-up until the connection is lost (raises `StoreUnavailable`) or cancelled.
+        """Call `on_wakeup` for each wake-up and `on_ping` after each successful ping, until canceled.
 
-        `on_answer` is called whenever the server has answered that it is still there.
+        Raise `StoreUnavailable` if the connection is lost.
         """
         with errors.translated():
             connection = await connect(
@@ -63,7 +62,7 @@ class WakeupListener:
         try:
             with errors.translated():
                 await connection.add_listener(CHANNEL, lambda *_: on_wakeup())
-                # what came due while nobody listened
+                # Deliveries may have become due before the listener was connected.
                 on_wakeup()
                 while not await _is_set(lost, within=QUIET_SECONDS):
                     await connection.execute("select 1")
