@@ -1,8 +1,7 @@
-"""B1 and B2 of an event's way: check it, wrap it, route it, make it durable, and only then say yes.
+"""The ingest routes: validate an event, build its envelope, route it, and store it durably.
 
-Owns `POST /v1/events` and its batch: the order of the checks, the envelope, routing by the newest rules and the group
-commit. How the journal writes is the store's. Invariant: a 202 leaves only after its event is durable with its whole
-fan-out, and a refused request has stored nothing.
+This package serves `POST /v1/events` and `POST /v1/events/batch`. It returns 202 only after the event and all its
+deliveries are durable. A request that fails validation stores nothing.
 """
 
 from relay.gateway.append.appender import APPEND_SECONDS

@@ -1,7 +1,4 @@
-"""The gateway of one process: its parts put together, its start and its end.
-
-Owns the wiring and the drain. Invariant: when `drain` has returned, nothing of this gateway runs any more.
-"""
+"""Assemble, start and drain one process's gateway."""
 
 from __future__ import annotations
 
@@ -32,8 +29,10 @@ from relay.web.auth.caller import Register
 
 @dataclass(frozen=True, slots=True)
 class IngestLimits:
-    """What one request may have, in bytes: an event's payload and a whole batch. So many events may wait for their
-    append before more are turned away. With `traces` each request has spans, and its events carry them on.
+    """The gateway's limits.
+
+    `payload_bytes` limits one event and `batch_bytes` one batch request. `max_waiting` limits the events queued for an
+    append. `traces` enables request spans, whose context is stored with the events.
     """
 
     payload_bytes: int
@@ -44,10 +43,10 @@ class IngestLimits:
 
 @dataclass(frozen=True, slots=True)
 class Rulebook:
-    """Where the rules are read from that events are taken and routed by.
+    """The sources of routing rules and schemas.
 
-    `endpoints` and the `catalogue` of schemas are read for the append, by its connections; what is read of `schemas`
-    for single events must not make it wait. `judge` looks at payloads.
+    `endpoints` and `catalog` use the append's connections. `schemas` loads individual schemas and must use other
+    connections, so that it cannot delay an append.
     """
 
     endpoints: Endpoints
@@ -58,7 +57,7 @@ class Rulebook:
 
 @dataclass(frozen=True, slots=True)
 class Gateway:
-    """A gateway at work: `routes` maps paths to the applications that serve them, `publisher` is for services."""
+    """A running gateway. `routes` maps paths to ASGI apps, and services publish through `publisher`."""
 
     routes: dict[str, ASGIApp]
     publisher: JournalPublisher
@@ -69,17 +68,14 @@ class Gateway:
     ambient: Ambient
 
     async def start(self) -> None:
-        """Load the routing rules and the credentials, so that the first event need not wait for them.
-
-        Raises `StoreUnavailable`.
-        """
+        """Preload the routing rules and credentials for the first event. Raises `StoreUnavailable`."""
         await self.snapshots.current()
         await self.register.known()
 
     async def drain(self, within: float) -> int:
-        """Refuse new events and finish those taken in, wake-ups included, for `within` seconds in all.
+        """Reject new events, and finish queued events and notifications within `timeout` seconds.
 
-        Answers how many events had to be given up.
+        Return the number of abandoned events. No task of this gateway runs afterward.
         """
         ends = self.ambient.monotonic() + within
         abandoned = await self.appender.drain(within)
@@ -98,10 +94,10 @@ def create_gateway(
     barrier: Barrier,
     limits: IngestLimits,
 ) -> Gateway:
-    """Wire a gateway.
+    """Create a gateway.
 
-    `wakeups` wants a pool of its own or one with room beside the one append in flight. Whoever runs the gateway runs
-    the `barrier`, for longer, and the rulebook's judge.
+    `wakeups` needs its own connection pool, or one with a connection to spare during an append. The caller runs
+    `barrier` and the validator pool, and must keep them running until the gateway has drained.
     """
     snapshots = Snapshots(rulebook.endpoints, rulebook.catalogue)
     checks = Checks(snapshots=snapshots, schemas=rulebook.schemas, judge=rulebook.judge, ambient=ambient)

@@ -72,4 +72,4 @@ def _parse(event: NewEvent) -> Posted:
         key = None if event.idempotency_key is None else check_key(event.idempotency_key)
         return Posted(check_event_type(event.type), key, key, content_type, event.payload, (), event.schema)
     except (InvalidKey, InvalidEventType) as error:
-        raise refuse(ErrorCode.MALFORMED, str(error)) from None
+        raise refuse(ErrorCode.MALFORMED, f"Invalid event: {error}.") from None

@@ -1,7 +1,7 @@
-"""Events that were checked by a catalogue which has changed before their append: they are checked anew.
+"""Validate queued events again when the schema catalog changes before their append.
 
-Owns them between the line and the line, beside the appends, for a look may take its time. Invariant: each of them is
-settled or put back into the line, the events of one batch together; none is put back unchecked.
+Validation can be slow, so it runs concurrently with appends. Every event is either rejected, or validated and requeued.
+The events of a batch are requeued together.
 """
 
 from __future__ import annotations
@@ -18,18 +18,18 @@ from relay.web.middleware import BUG
 from relay.web.problems import ErrorCode, Problem
 
 RECHECKED_SECONDS = 5.0
-"""How long an event is checked anew, because the catalogue keeps changing, before its sender is sent away."""
+"""How long an event is revalidated while the catalog keeps changing, before its request fails."""
 
 CHANGING = Problem(
-    ErrorCode.DATABASE_UNAVAILABLE, "the schemas change faster than events can be checked; send the event again"
+    ErrorCode.DATABASE_UNAVAILABLE, "The schemas are changing too quickly to validate the event. Send it again."
 )
-STOPPING = Problem(ErrorCode.DRAINING, "this gateway is stopping; send the event again, it will reach another")
+STOPPING = Problem(ErrorCode.DRAINING, "This gateway is shutting down. Send the event again to reach another gateway.")
 
 logger = logging.getLogger(__name__)
 
 
 class Rechecking:
-    """The events of one process that are being checked anew; `rejoin` puts those into the line that still may be."""
+    """One process's revalidation tasks. `requeue` receives the events that are still valid."""
 
     def __init__(self, *, checks: Checks, ambient: Ambient, rejoin: Callable[[Sequence[Submission]], None]) -> None:
         self._checks = checks
@@ -39,24 +39,23 @@ class Rechecking:
 
     @property
     def is_busy(self) -> bool:
-        """Whether any are being checked."""
         return bool(self._tasks)
 
     @property
     def waiting(self) -> int:
-        """How many events there are."""
+        """The number of events being revalidated."""
         return sum(map(len, self._tasks.values()))
 
     def take(self, outdated: Sequence[Submission]) -> None:
-        """Check these anew, each request by itself."""
+        """Start one revalidation task per request."""
         for _, request in groupby(outdated, key=lambda each: each.batch or each):
             submissions = list(request)
-            task = asyncio.create_task(self._check(submissions), name="check anew")
+            task = asyncio.create_task(self._check(submissions), name="revalidate")
             self._tasks[task] = submissions
             task.add_done_callback(self._tasks.pop)
 
     async def drain(self, within: float) -> int:
-        """Give up what is not checked within so many seconds; answers how many events that are."""
+        """Wait up to `timeout` seconds, then cancel the remaining tasks. Return how many events were abandoned."""
         if not self._tasks:
             return 0
         _, unfinished = await asyncio.wait(list(self._tasks), timeout=within)
@@ -80,7 +79,7 @@ class Rechecking:
             self._rejoin(still)
 
     async def _may_still(self, submission: Submission) -> bool:
-        """Whether the event may be appended by the newest catalogue; if not, its sender is told."""
+        """Return whether the event is valid under the current catalog. If not, resolve it with the error."""
         if submission.accepted_at <= self._ambient.monotonic() - RECHECKED_SECONDS:
             submission.settle(CHANGING)
             return False

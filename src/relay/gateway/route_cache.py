@@ -1,8 +1,7 @@
-"""Routing by the newest rules: the snapshot that a gateway works from, and what it says for each type.
+"""Cache the routing rules and the schema catalog.
 
-Owns the snapshot of this process, the catalogue of schemas with it. The append compares its versions and refuses an old
-one; then what changed since is read. Invariant: a snapshot never changes, so whatever was worked out from it is
-good as long as it is.
+The append rejects outdated versions, and the cache then loads the changes. A snapshot is immutable, so routes computed
+from it stay valid as long as it does.
 """
 
 from __future__ import annotations
@@ -23,14 +22,14 @@ _ROUTES_KEPT = 10_000
 
 @dataclass(frozen=True, slots=True)
 class Route:
-    """Where the events of one type go: the endpoints, and what the answer says of each."""
+    """The endpoints for one event type, and each one's prebuilt fragment of the response."""
 
     endpoints: tuple[UUID, ...]
     targets: tuple[str, ...]
 
 
 class Routes:
-    """One snapshot, with the routes that were asked for."""
+    """A snapshot of the routing rules, with a cache of computed routes."""
 
     def __init__(self, snapshot: Snapshot, catalogue: Catalogue) -> None:
         self.versions: Versions = snapshot.versions
@@ -40,16 +39,16 @@ class Routes:
         self._known: dict[tuple[str, str], Route] = {}
 
     def partition(self, tenant: str) -> int:
-        """The journal partition of the tenant's events."""
+        """Return the tenant's journal partition."""
         return self._partitions[tenant]
 
     def route(self, tenant: str, event_type: str) -> Route:
-        """Where an event goes."""
+        """Return the route for an event type."""
         asked = (tenant, event_type)
         known = self._known.get(asked)
         if known is None:
             if len(self._known) >= _ROUTES_KEPT:
-                # types are the senders' to make up
+                # Clients can send any number of distinct types.
                 self._known.clear()
             rules = self._rules.route(tenant, event_type)
             known = self._known[asked] = Route(
@@ -58,13 +57,13 @@ class Routes:
         return known
 
     def only(self, tenant: str, endpoint: UUID) -> Route:
-        """Where an event goes that is for one endpoint alone: there, or nowhere if there is none of that id."""
+        """Return a route to one specific endpoint. It is empty if the endpoint does not exist."""
         rules = [rule for rule in self._rules.of(tenant) if rule.endpoint_id == endpoint]
         return Route(tuple(rule.endpoint_id for rule in rules), tuple(responses.target(rule) for rule in rules))
 
 
 class Snapshots:
-    """The newest snapshot that this process knows of."""
+    """The latest routing table that this process has loaded."""
 
     def __init__(self, endpoints: Endpoints, schemas: Schemas) -> None:
         self._endpoints = endpoints
@@ -75,19 +74,20 @@ class Snapshots:
         self._routes: Routes | None = None
 
     async def current(self) -> Routes:
-        """The snapshot, loaded once however many ask. Raises `StoreUnavailable`."""
+        """Return the routing table. Concurrent callers share one load. Raises `StoreUnavailable`."""
         if self._routes is not None:
             return self._routes
         async with self._loading:
             if self._routes is None:
                 snapshot = self._snapshot = await self._endpoints.snapshot(self._snapshot)
-                # read apart, since rules change more often; one that is newer than the rest makes the append ask anew
+                # The catalog changes less often than the rules, so it is loaded separately. If it is newer than the
+                # snapshot, the append fails and triggers a reload.
                 if self._catalogue is None or self._catalogue.version != snapshot.versions.schemas:
                     self._catalogue = await self._schemas.catalogue()
                 self._routes = Routes(snapshot, self._catalogue)
             return self._routes
 
     def forget(self, stale: Routes) -> None:
-        """Bring it up to date when next asked, unless that has happened since."""
+        """Reload on next use, unless `stale` has already been replaced."""
         if self._routes is stale:
             self._routes = None

@@ -1,9 +1,8 @@
-"""Whether a payload fits its type's schema: which one counts, and who looks.
+"""Choose the schema for an event and validate its payload.
 
-Owns the choice of the version, the schemas that this process has read, and the refusals. What a look costs is bounded:
-where a schema's weight and the payload's size promise little work it is done here, at once, else by the judge, beside
-the event loop and with an end. Invariant: nobody is refused by a catalogue that is not the newest, nor a request that
-was taken before and is only repeated; and a payload is looked at, never changed.
+Cheap validations, judged by the schema's weight and the payload's size, run on the event loop. The rest run in the
+sandbox under a time limit. A payload is rejected only under the latest catalog, and never if its idempotency key has
+already been accepted. Payloads are not modified.
 """
 
 from __future__ import annotations
@@ -24,27 +23,28 @@ from relay.store.journal.schemas import Catalogue, Schemas
 from relay.web.problems import MOST_FAULTS, ErrorCode, FieldFault, Problem, Refused
 
 MOST_WORK = 1_000_000
-"""Weight times bytes of what is looked at on the event loop: some milliseconds at the very worst."""
+"""Maximum weight times payload bytes to validate on the event loop. It takes a few milliseconds at most."""
 
 MOST_OWN_WEIGHT = 2_000
-"""The weight of schemas that are compiled on the event loop, once each: a few milliseconds at the very worst."""
+"""Maximum weight of a schema compiled on the event loop. It takes a few milliseconds at most, once per schema."""
 
 MOST_NESTED = 1_000
-"""How many objects and arrays a payload may have that is read on the event loop, since so deep it may be."""
+"""Maximum number of objects and arrays in a payload parsed on the event loop. This bounds its depth."""
 
 MOST_KEPT_BYTES = 32 * 1024 * 1024
-"""Of the texts of schemas that were read; past it all are forgotten and read anew when they are asked for."""
+"""The schema cache is cleared when its texts exceed this size."""
 
 MOST_CHANGES = 10
-"""How often the catalogue may change while one event is checked, before the last verdict counts."""
+"""Maximum catalog changes during one event's validation. After that, the last result stands."""
 
 UNAVAILABLE = Problem(
-    ErrorCode.DATABASE_UNAVAILABLE, "the database did not answer, so the event's schema is not known; send it again"
+    ErrorCode.DATABASE_UNAVAILABLE,
+    "The event's schema could not be loaded because the database did not respond. Send the event again.",
 )
 
 
 class Asked(NamedTuple):
-    """What is to be checked, and for whom: a request of that `key` that was taken before is let through."""
+    """A payload to validate. It passes regardless if its idempotency `key` has already been accepted."""
 
     tenant: str
     source: str
@@ -56,7 +56,7 @@ class Asked(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class _Ready:
-    """A schema that was read. `compiled` where it is light enough for this process, then `weight` says how light."""
+    """A cached schema. `compiled` and `weight` are set only if it is cheap enough to use on the event loop."""
 
     text: bytes
     weight: int
@@ -65,7 +65,7 @@ class _Ready:
 
 
 class Checks:
-    """The checks of one process. `schemas` should not share the append's connections."""
+    """One process's payload validator. `schemas` should not share the append's connections."""
 
     def __init__(self, *, snapshots: Snapshots, schemas: Schemas, judge: Judge, ambient: Ambient) -> None:
         self.snapshots = snapshots
@@ -78,7 +78,7 @@ class Checks:
         self._worked = 0
 
     async def check(self, asked: Asked) -> Checked | Problem:
-        """Whether the payload may be taken, and by which schema; else what is wrong with it."""
+        """Return the schema that the payload matched, or the problem to report."""
         try:
             return await self._check(asked)
         except StoreUnavailable:
@@ -96,7 +96,7 @@ class Checks:
                 return Checked(found, catalogue.version)
             newest, taken = await self._schemas.look_before_refusing(asked.tenant, asked.source, asked.key)
             if taken:
-                # the append answers it again, or refuses it for being another one
+                # The append will replay the original response or report a conflict.
                 return Checked(None, catalogue.version)
             changes += 1
             if newest == catalogue.version or changes > MOST_CHANGES:
@@ -104,7 +104,7 @@ class Checks:
             self.snapshots.forget(routes)
 
     async def _by(self, catalogue: Catalogue, asked: Asked) -> str | Problem | None:
-        """The name of the schema that the payload fits, None if there is none, or the refusal."""
+        """Return the name of the matching schema, None if no schema applies, or the violation."""
         numbers = catalogue.numbers.get((asked.tenant, asked.type), ())
         wanted = asked.wanted
         if wanted is None:
@@ -112,10 +112,10 @@ class Checks:
                 return _no_schema(asked) if asked.tenant in catalogue.strict else None
             wanted = SchemaName(asked.type, numbers[-1])
         elif wanted.type != asked.type:
-            return violation(f"Relay-Schema names {wanted}, but the event is of type {asked.type}")
+            return violation(f"Relay-Schema is {wanted}, but the event type is {asked.type}.")
         elif wanted.number not in numbers:
             known = ", ".join(map(write_number, numbers[-MOST_FAULTS:])) or "none"
-            return violation(f"there is no schema {wanted}; of this type there are: {known}")
+            return violation(f"Schema {wanted} does not exist. Available versions: {known}.")
         faults = await self._look(asked.tenant, wanted, asked.payload)
         return violation(_summary(wanted, faults), faults) if faults else str(wanted)
 
@@ -134,25 +134,25 @@ class Checks:
                 if ready.compiled.is_valid(read_json(payload)):
                     return ()
             except ValueError:
-                # no JSON, or a number that this process had better not write out
+                # Let the sandbox report invalid JSON and handle numbers that are too long to format here.
                 pass
         try:
             return await self._judge.look(tenant, ready.text, payload)
         except BeyondBounds:
-            return (FieldFault("", "checking the payload takes longer, or more memory, than there is for it"),)
+            return (FieldFault("", "validation exceeded its time or memory limit"),)
 
     async def _pause(self, work: int) -> None:
-        """Let others have their turn after so much work, whoever it was for: a batch is many looks."""
+        """Yield to the event loop after enough accumulated work, because a batch runs many validations in a row."""
         self._worked += work
         if self._worked > MOST_WORK:
             self._worked = 0
             await self._ambient.sleep(0)
 
     async def _read_once(self, tenant: str, name: SchemaName) -> _Ready:
-        """Read a schema; whoever wants the same one meanwhile shares that, and nobody waits for another one."""
+        """Load a schema. Concurrent callers for the same schema share one load."""
         reading = self._reading.get((tenant, name))
         if reading is None:
-            reading = asyncio.create_task(self._read(tenant, name), name="reading a schema")
+            reading = asyncio.create_task(self._read(tenant, name), name="load schema")
             self._reading[tenant, name] = reading
             reading.add_done_callback(lambda _: self._reading.pop((tenant, name)))
         return await asyncio.shield(reading)
@@ -160,7 +160,7 @@ class Checks:
     async def _read(self, tenant: str, name: SchemaName) -> _Ready:
         stored = await self._schemas.read(tenant, name)
         if stored is None:
-            raise StoreUnavailable(f"the catalogue has {name}, and the database has not")
+            raise StoreUnavailable(f"schema {name} is in the catalog but was not found in the database")
         ready = await self._prepare(tenant, stored.text)
         if self._kept_bytes > MOST_KEPT_BYTES:
             self._ready.clear()
@@ -175,7 +175,7 @@ class Checks:
         except BeyondBounds:
             weighed = [FieldFault("", "it takes too long to compile")]
         if not isinstance(weighed, Weighed):
-            # it was taken by another version of Relay, or not by Relay
+            # Another version of Relay accepted this schema, or it was written directly to the database.
             return _Ready(text, 0, None, [FieldFault("", f"the schema is unusable: {weighed[0].detail}")])
         if weighed.weight is None or weighed.weight > MOST_OWN_WEIGHT:
             return _Ready(text, 0, None)
@@ -183,18 +183,18 @@ class Checks:
 
 
 def violation(detail: str, faults: Sequence[FieldFault] = ()) -> Problem:
-    """The refusal of a payload; without faults of its own what is said is about the whole."""
+    """Return a `schema_violation` problem. Without `errors`, `detail` applies to the whole payload."""
     listed = faults or (FieldFault("", detail),)
     errors = [{"pointer": fault.pointer, "detail": fault.detail} for fault in listed]
     return Problem(ErrorCode.SCHEMA_VIOLATION, detail, {"errors": errors})
 
 
 def _no_schema(asked: Asked) -> Problem:
-    return violation(f"the type {asked.type} has no schema, and this tenant takes only types that have one")
+    return violation(f"Event type {asked.type} has no schema, and this tenant requires one for every type.")
 
 
 def _summary(name: SchemaName, faults: Sequence[FieldFault]) -> str:
     first = faults[0]
     where = f" at {first.pointer}" if first.pointer else ""
     more = f" (and {len(faults) - 1} more)" if len(faults) > 1 else ""
-    return f"the payload does not fit {name}{where}: {first.detail}{more}"
+    return f"The payload does not match schema {name}{where}: {first.detail}{more}."

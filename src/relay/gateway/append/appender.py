@@ -1,10 +1,8 @@
-"""The group commit: what arrives while an append is under way shares the next one.
+"""Group commit: events that arrive during one append share the next.
 
-Owns the events that wait and the one append in flight; groups wait for their quorum in `confirming`, beside the next
-append. What a group holds and what its senders are told is decided in
-`groups`; how it is written is the store's. Invariant: an event that was taken in is appended whatever becomes of its
-sender's connection, and its sender is told exactly once, after the append and, where a quorum is asked for, its proof;
-what the database has against one event is told to that one's sender alone.
+One append runs at a time. Appended groups wait for the quorum concurrently with the next append. A queued event is
+appended even if its client disconnects. Each request gets exactly one outcome, after the append and, if required, the
+quorum's confirmation. If the database rejects one event, only that event fails.
 """
 
 from __future__ import annotations
@@ -44,46 +42,54 @@ from relay.web.problems import ErrorCode, Problem
 
 MOST_WAITING = 10_000
 MOST_WAITING_BYTES = 128 * 1024 * 1024
-"""What may wait for its append: past either bound a sender is better served by a quick no."""
+"""Limits on the events waiting to be appended. Beyond either, a quick rejection serves the client better."""
 
 REDONE_SECONDS = 5.0
-"""How long an event is tried anew, because the rules keep changing, because of others' locks, or because it shared an
-append that was refused, before its sender is sent away."""
+"""How long an event is retried after routing changes, lock contention or the rejection of its group."""
 
 APPEND_SECONDS = 4.0
-"""What one append may take, and one reading of the rules: the bound with which their pool is to be opened."""
+"""Timeout for one append or one read of the routing rules. Open their connection pool with this timeout."""
 
 ANSWER_SECONDS = 5.0
-"""How long a sender waits for its answer while the database says nothing. Whoever could not be answered by then, were
-the next append to hang like the last, is sent away with that one."""
+"""Maximum wait for a response while the database hangs.
+
+After a failed append, queued requests also fail if one more timeout would take them past this limit.
+"""
 
 FIRST_PAUSE_SECONDS = 0.01
 LONGEST_PAUSE_SECONDS = 0.5
-"""How long to keep away from a database that refuses because of others' locks: doubling from the first to the longest
-pause, of which chance takes up to a half, so that those who got into each other's way do not meet again."""
+"""Bounds of the exponential backoff after lock contention. Jitter shortens each pause by up to half."""
 
 _READINGS = 4
-"""How often routes and credentials are read until they are of one version."""
+"""Maximum number of tries to read routes and credentials at matching versions."""
 
-DRAINING = Problem(ErrorCode.DRAINING, "this gateway is stopping; send the event again, it will reach another")
-OVERLOADED = Problem(ErrorCode.OVERLOADED, "too many events wait to be stored; send the event again in a moment")
+DRAINING = Problem(ErrorCode.DRAINING, "This gateway is shutting down. Send the event again to reach another gateway.")
+OVERLOADED = Problem(
+    ErrorCode.OVERLOADED, "Too many events are waiting to be stored. Send the event again in a moment."
+)
 UNAVAILABLE = Problem(
     ErrorCode.DATABASE_UNAVAILABLE,
-    "the database did not answer; send the event again, with the same Idempotency-Key so that it cannot count twice",
+    (
+        "The database did not respond. Send the event again, with the same Idempotency-Key so that it cannot "
+        "count twice."
+    ),
 )
 STALE = Problem(
-    ErrorCode.DATABASE_UNAVAILABLE, "the routing rules change faster than events can be routed; send the event again"
+    ErrorCode.DATABASE_UNAVAILABLE, "The routing rules are changing too quickly to route the event. Send it again."
 )
 BUSY = Problem(
-    ErrorCode.DATABASE_UNAVAILABLE, "others' locks in the database kept the event from being stored; send it again"
+    ErrorCode.DATABASE_UNAVAILABLE,
+    "The event could not be stored because of lock contention in the database. Send it again.",
 )
-UNSTORABLE = Problem(ErrorCode.UNSTORABLE, "the database cannot hold what is in this event; it was not stored")
+UNSTORABLE = Problem(
+    ErrorCode.UNSTORABLE, "The event contains data that the database cannot store. It was not accepted."
+)
 
 logger = logging.getLogger(__name__)
 
 
 class Appender:
-    """The appends of one process."""
+    """The queue and task that append one process's events to the journal."""
 
     def __init__(
         self,
@@ -115,9 +121,9 @@ class Appender:
         self._races_lost = 0
 
     def take(self, submission: Submission) -> None:
-        """Have an event made durable; its outcome tells what came of it, at once where it is not even tried.
+        """Queue an event, or reject it immediately. Its `outcome` receives the result.
 
-        Whoever no longer waits for the outcome only misses that; the event goes its way.
+        The event is appended even if the caller stops waiting.
         """
         refusal = self._refusal(1, len(submission.envelope.payload))
         if refusal is not None:
@@ -127,7 +133,7 @@ class Appender:
         self._get_going()
 
     def take_batch(self, submissions: Sequence[Submission]) -> None:
-        """`take` for the events of one request: all of them are taken, one behind the other, or none is."""
+        """Queue a batch's events consecutively, or reject all of them."""
         refusal = self._refusal(len(submissions), sum([len(each.envelope.payload) for each in submissions]))
         if refusal is not None:
             _settle(submissions, refusal)
@@ -139,11 +145,11 @@ class Appender:
         self._get_going()
 
     async def drain(self, within: float) -> int:
-        """Take nothing more and finish what was taken, for `within` seconds; answers how many were given up then."""
+        """Stop accepting events and finish the queued ones within `timeout` seconds. Return how many were abandoned."""
         self._draining = True
         ends = self._ambient.monotonic() + within
         given_up = 0
-        # what waits for its quorum may put a request of the same name back into the line
+        # Confirming a group can requeue a request that has the same idempotency key.
         while self._appending is not None or self._confirming.is_busy or self._rechecking.is_busy:
             given_up += await self._rechecking.drain(self._left(ends))
             if self._appending is not None:
@@ -158,13 +164,13 @@ class Appender:
         return max(0.0, ends - self._ambient.monotonic())
 
     def _refusal(self, count: int, size: int) -> Problem | None:
-        """Why so many more events of so many bytes together are not taken, None if they are."""
+        """Return why `count` more events totaling `size` bytes cannot be queued, or None if they can."""
         if self._draining:
             return DRAINING
         if self._barrier.missing is not None:
             self._emit(QuorumFailed(count))
             return MISSING
-        # the first are always taken, however large: what one request may have is checked before
+        # An empty queue accepts any request. The per-request limits have already been checked.
         waiting = len(self._line) + self._confirming.waiting + self._rechecking.waiting
         waiting_bytes = self._line.payload_bytes + self._confirming.payload_bytes
         if waiting and (waiting + count > self._most_waiting or waiting_bytes + size > MOST_WAITING_BYTES):
@@ -176,7 +182,7 @@ class Appender:
             self._appending = asyncio.create_task(self._append_all(), name="append")
 
     async def _append_all(self) -> None:
-        """Append group after group until nobody waits."""
+        """Append groups until the queue is empty."""
         try:
             while self._line:
                 await self._append_next()
@@ -184,7 +190,7 @@ class Appender:
             self._appending = None
 
     async def _gather(self) -> None:
-        """Let more join the next append, unless this process is about to stop."""
+        """Pause so that more events can join the next append, unless the process is draining."""
         rest = self._pace.rest(self._ambient.monotonic())
         if rest and not self._draining:
             await self._ambient.sleep(rest)
@@ -232,7 +238,7 @@ class Appender:
             self._emit(JournalCouldNotWrite())
 
     async def _of_one_version(self) -> tuple[Routes, Credentials]:
-        """Routes and credentials that agree with each other. Raises `StaleSnapshot`, and `StoreUnavailable`."""
+        """Return routes and credentials at matching versions. Raises `StaleSnapshot` or `StoreUnavailable`."""
         for _ in range(_READINGS):
             routes, credentials = await self._snapshots.current(), await self._register.known()
             if credentials.version == routes.versions.credentials:
@@ -254,18 +260,18 @@ class Appender:
             self._confirm(group, appended)
 
     def _confirm(self, group: Group, appended: Sequence[Appended]) -> None:
-        """Answer those whose events are durable by now, and have the others wait for their quorum."""
+        """Finish the group now, or after the quorum confirms it if standbys are required."""
         if self._barrier.standbys_needed:
             self._confirming.take(group, appended)
         else:
             self._finish(group, appended)
 
     def _concerned(self, group: Group | None) -> Sequence[Submission]:
-        """Whom a fault meets: the group, or before there was one everybody who waits."""
+        """Return the submissions that an error affects: the group, or the whole queue if none was formed yet."""
         return self._line.take(len(self._line)) if group is None else group.submissions
 
     async def _keep_away(self) -> None:
-        """Let those pass whose locks the last append met."""
+        """Back off if the last append failed because of lock contention."""
         if self._races_lost:
             pause = doubled(FIRST_PAUSE_SECONDS, self._races_lost - 1, LONGEST_PAUSE_SECONDS)
             await self._ambient.sleep(pause * (1 - self._ambient.draw() / 2))
@@ -276,23 +282,23 @@ class Appender:
         self._get_going()
 
     def _turn_away(self) -> None:
-        """Nothing is written while the quorum is missing: what waits would only become void."""
+        """Reject the whole queue while the quorum is unavailable. Anything written now would have to be voided."""
         waiting = self._line.take(len(self._line))
         self._emit(QuorumFailed(len(waiting)))
         _settle(waiting, MISSING)
 
     def _try_again(self, submissions: Sequence[Submission], otherwise: Problem) -> None:
-        """Put those back that have not been tried for too long; nothing of theirs was written."""
+        """Requeue unwritten submissions that are still in their retry window, and fail the rest with `problem`."""
         accepted_after = self._ambient.monotonic() - REDONE_SECONDS
         self._line.put_back([each for each in submissions if each.accepted_at > accepted_after])
         _settle([each for each in submissions if each.accepted_at <= accepted_after], otherwise)
 
     def _divide(self, group: Group, fault: StoreRefused) -> None:
-        """Find the event that the database refuses: what shared an append shares the next ones by halves.
+        """Isolate the event that the database rejects by retrying its group in halves.
 
-        One guilty event among n costs some 2 log n appends, n of them 2 n, and the time of each event is bounded as for
-        any other that is tried anew. An event that was alone is the guilty one; requests of its name are then tried for
-        themselves, since they may differ.
+        One bad event among n costs about 2 log n appends, and n bad events cost 2n. The usual retry window applies. An
+        event that is rejected alone fails. Other requests with its idempotency key are retried, because their content
+        may differ.
         """
         suspects = group.submissions
         if len(group.members) == 1:
@@ -306,7 +312,7 @@ class Appender:
         self._try_again(suspects, OVERLOADED)
 
     def _abandon(self, group: Group | None) -> None:
-        """The time to finish is over: of a group under way nobody knows whether it is durable."""
+        """Fail everything left when the drain times out. The group being appended may or may not be durable."""
         under_way = () if group is None else group.submissions
         waiting = self._line.take(len(self._line))
         self._abandoned += len(under_way) + len(waiting)
@@ -326,13 +332,13 @@ class Appender:
                     submission.settle(outcome)
         self._line.put_back(again)
         self._get_going()
-        # only now it is certain that the rules by which there is no such endpoint are the newest
+        # Only a successful append shows that the rules without this endpoint were current.
         _settle(group.lost, NO_ENDPOINT)
         if new:
             self._tell(new)
 
     def _tell(self, new: Sequence[Member]) -> None:
-        """Wake the dispatchers if anything became due, and say what happened."""
+        """Wake the dispatchers if there are new deliveries, and emit telemetry."""
         fan_outs = [member.addition.fan_out for member in new]
         deliveries = sum(map(len, fan_outs))
         if deliveries:

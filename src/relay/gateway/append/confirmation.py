@@ -1,9 +1,8 @@
-"""From an append to the right to say yes: groups that are on this server's disk and wait for the quorum.
+"""Wait for the quorum to confirm appended groups, and void those that it does not confirm in time.
 
-Owns the wait and what becomes of a group whose quorum does not come in time. Waiting itself is the barrier's, the
-wording of a yes `answers`'. Invariant: an event of such a group ends as one of three: proven, and its sender
-hears 202; void, and nothing of it is ever delivered unless it is sent again under its name; or unknown, and its sender
-is told that it may count.
+Each event ends in one of three states. A confirmed event gets a 202. A voided event is never delivered unless it is
+sent again with its idempotency key. Otherwise the state is unknown, and the client is told that the event may be
+delivered.
 """
 
 from __future__ import annotations
@@ -26,25 +25,31 @@ from relay.store.replication.quorum import VOID_AFTER_SECONDS
 from relay.web.problems import ErrorCode, Problem
 
 VOID_SECONDS = 0.5
-"""How long senders wait for the void to be written; then they are told that nobody knows, and it is still written."""
+"""How long requests wait for the void to be written. Their outcome is then unknown, but the write continues."""
 
 MISSED = Problem(
     ErrorCode.JOURNAL_QUORUM,
-    "not enough copies of the journal confirmed the event in time, and it does not count;"
-    " send it again, with the same Idempotency-Key if it had one",
+    (
+        "The event was not accepted because too few replicas confirmed it in time. Send it again, with the same "
+        "Idempotency-Key if it had one."
+    ),
 )
 MISSING = Problem(
-    ErrorCode.JOURNAL_QUORUM, "the journal has no quorum at present, so nothing is accepted; send the event again"
+    ErrorCode.JOURNAL_QUORUM, "The journal has no quorum, so Relay is not accepting events. Send the event again later."
 )
 UNCERTAIN = Problem(
     ErrorCode.JOURNAL_QUORUM,
-    "whether enough copies of the journal have the event is not certain, and it may count;"
-    " send it again, with the same Idempotency-Key so that it cannot count twice",
+    (
+        "Relay could not confirm that enough replicas have the event, but it may still be delivered. Send it "
+        "again, with the same Idempotency-Key so that it cannot count twice."
+    ),
 )
 UNPROVEN = Problem(
     ErrorCode.DATABASE_UNAVAILABLE,
-    "the event is stored, and whether enough copies of the journal have it is not known: it may count;"
-    " send it again, with the same Idempotency-Key so that it cannot count twice",
+    (
+        "The event was stored and may be delivered, but its replication status is unknown. Send it again, with "
+        "the same Idempotency-Key so that it cannot count twice."
+    ),
 )
 
 _WRITTEN_HERE = frozenset({AppendResult.APPENDED, AppendResult.REVIVED})
@@ -56,8 +61,10 @@ logger = logging.getLogger(__name__)
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """What was found out about a group: whether the quorum has it; what became of the events that it wrote, if it does
-    not; and which of the events that were sent again stand, None if nobody knows.
+    """The result of waiting for a group's quorum.
+
+    If the group is not `confirmed`, `void_results` has the result of voiding each event that it wrote. `not_voided` has
+    the replayed events that are still valid, or is None if that is unknown.
     """
 
     proven: bool
@@ -65,7 +72,7 @@ class Found:
     standing: set[UUID] | None
 
     def against(self, receipt: UUID, result: AppendResult) -> Problem | None:
-        """What keeps an event from being answered with yes, None if nothing does."""
+        """Return the error for an event, or None if its append result stands."""
         match result:
             case AppendResult.CONFLICT:
                 return None
@@ -87,7 +94,7 @@ class Found:
 
 
 class Confirming:
-    """The groups of one process that wait for the quorum. `finish` is told of what may be answered with yes."""
+    """One process's groups that are waiting for the quorum. `finish` receives the events whose result stands."""
 
     def __init__(self, *, journal: Journal, barrier: Barrier, finish: Finish, ambient: Ambient, emit: Listener) -> None:
         self._journal = journal
@@ -97,17 +104,17 @@ class Confirming:
         self._emit = emit
         self._tasks: dict[asyncio.Task[Any], int] = {}
         self.waiting = 0
-        """How many senders wait."""
+        """The number of waiting submissions."""
         self.payload_bytes = 0
-        """The bytes of their events' payloads."""
+        """The total size of their payloads."""
 
     @property
     def is_busy(self) -> bool:
-        """Whether anything is waited for, or still taken back."""
+        """Whether any group is being confirmed or voided."""
         return bool(self._tasks)
 
     def take(self, group: Group, appended: Sequence[Appended]) -> None:
-        """Wait for the quorum beside whatever else is appended, then answer the group's senders."""
+        """Wait for the quorum in the background, then resolve the group's submissions."""
         task = asyncio.create_task(self._confirm(group, appended), name="confirm")
         senders, size = len(group.submissions), sum([len(each.envelope.payload) for each in group.submissions])
         self.waiting += senders
@@ -122,7 +129,7 @@ class Confirming:
         task.add_done_callback(forget)
 
     async def drain(self, within: float) -> int:
-        """Finish what was taken, for `within` seconds; answers how many senders had to be given up."""
+        """Wait up to `timeout` seconds for all groups. Return how many submissions were abandoned."""
         if not self._tasks:
             return 0
         _, unfinished = await asyncio.wait(set(self._tasks), timeout=within)
@@ -158,9 +165,9 @@ class Confirming:
         self._finish(Group([member for member, _ in kept], (), group.lost), [result for _, result in kept])
 
     async def _standing(self, appended: Sequence[Appended]) -> set[UUID] | None:
-        """Which of the events that are sent again are not void by now, None if that cannot be found out.
+        """Return the replayed events that have not been voided, or None if the check fails.
 
-        The request that wrote one may have been answered with no while this one's proof was waited for.
+        The original request may have been voided while this group was waiting.
         """
         replayed = {each.earlier for each in appended if each.result is AppendResult.REPLAYED and each.earlier}
         if not replayed:
@@ -172,9 +179,9 @@ class Confirming:
             return None
 
     async def _miss(self, group: Group, appended: Sequence[Appended], appended_at: float) -> Mapping[UUID, Voided]:
-        """The quorum did not come: take back what this group wrote, and answer what became of it, as far as known."""
+        """Void the events that this group wrote. Return the results that are known in time."""
         self._emit(QuorumFailed(len(group.submissions)))
-        # dispatchers count on it that nothing is void sooner
+        # Dispatchers rely on no event being voided earlier than this.
         await self._ambient.sleep(max(0.0, appended_at + VOID_AFTER_SECONDS - self._ambient.monotonic()))
         pairs = zip(group.members, appended, strict=True)
         written = {_receipt(member, result): result for member, result in pairs if result.result in _WRITTEN_HERE}
@@ -204,7 +211,7 @@ class Confirming:
 
 
 def _give_up(group: Group) -> None:
-    """Of whoever is not answered by now, nobody knows whether the event counts."""
+    """Report an unknown outcome for every unresolved submission."""
     for submission in group.submissions:
         submission.settle(UNPROVEN)
 

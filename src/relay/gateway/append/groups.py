@@ -1,9 +1,8 @@
-"""What goes into one append, and what becomes of each event of it: values in, values out.
+"""Form the group of events for one append, and derive each request's outcome. This module does no I/O.
 
-Owns the cut (how much shares a commit), the deliveries' ids, and what requests of one name that meet in one group are
-told. An event for one endpoint alone that is gone by now is not appended at all: a dead letter without a route is
-routed anew when it is re-driven, and others would get it. Invariant: no two events of a group have the same name, as
-the append demands; the second waits for what becomes of the first.
+An append requires distinct idempotency keys, so a request that repeats a key in the group follows the first one's
+result. An event for one specific endpoint is not appended if that endpoint has been removed. It would become an
+unrouted dead letter, and a re-drive would send it to other endpoints.
 """
 
 from __future__ import annotations
@@ -22,32 +21,33 @@ from relay.web.auth.caller import Caller
 from relay.web.problems import ErrorCode, Problem
 
 MOST_ROWS = 2_000
-"""Deliveries of one append, an event without any counted as one: past this a group only makes others wait longer."""
+"""Maximum deliveries per append. An unrouted event counts as one. Larger groups only add latency."""
 
 MOST_BYTES = 8 * 1024 * 1024
-"""Payload bytes of one append."""
+"""Maximum payload bytes per append."""
 
 MOST_BATCH_ROWS = 20_000
 MOST_BATCH_BYTES = 32 * 1024 * 1024
-"""What an append may grow to before a batch is parted."""
+"""The higher limits that apply before a batch request is split across appends."""
 
 REUSED = Problem(
     ErrorCode.IDEMPOTENCY_KEY_REUSED,
-    "an earlier request with this Idempotency-Key had another type or body; give a new request a new key",
+    ("This Idempotency-Key was already used with a different event type or body. Use a new key for a new request."),
 )
 
-NO_ENDPOINT = Problem(ErrorCode.NOT_FOUND, "there is no endpoint of that id any more")
+NO_ENDPOINT = Problem(ErrorCode.NOT_FOUND, "The endpoint no longer exists.")
 
 Entropy = Callable[[int], bytes]
 
 StillHolds = Callable[[Caller], Problem | None]
-"""Why a caller that was identified by other credentials is refused by those of now; None if it is not."""
+"""A function that returns why the current credentials reject an already authenticated caller, or None."""
 
 
 class Member(NamedTuple):
-    """One event of a group: what is appended, and the body of its 202 around the position.
+    """One event in a group. It is a tuple because one is created per event.
 
-    `followers` are requests of the same name, in the order in which they came. A tuple, since one is made per event.
+    `head` and `tail` are the response body before and after the journal position. `followers` are later requests with
+    the same idempotency key, in arrival order.
     """
 
     submission: Submission
@@ -59,10 +59,10 @@ class Member(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """What one append writes, and everybody who waits for it, in the order in which they came.
+    """The events of one append and the submissions waiting for it, in arrival order.
 
-    `lost` are those taken from the line for which nothing can be written, `refused` those whose credential has ended,
-    with what they are told.
+    `missing_endpoint` has the submissions whose target endpoint was removed. `rejected` has those whose credential is
+    no longer valid, with their errors.
     """
 
     members: Sequence[Member]
@@ -72,7 +72,7 @@ class Group:
 
     @property
     def requests(self) -> int:
-        """How many requests it serves: the events of a batch, which stand together, are one."""
+        """The number of HTTP requests in the group. A batch counts once."""
         count, last = 0, None
         for member in self.members:
             batch = member.submission.batch
@@ -82,10 +82,10 @@ class Group:
 
 
 def take_group(line: Line, routes: Routes, durability: Durability, entropy: Entropy, still_holds: StillHolds) -> Group:
-    """Take from the front of the line what shares the next append, at least one event if anybody waits.
+    """Take the next append's events from the front of the queue, at least one unless it is empty.
 
-    A batch shares one append, but where that would keep everybody else waiting for too long. Events from a group that
-    was refused keep to themselves, so that no other is drawn into what they may be guilty of.
+    A batch stays in one append unless it is very large. Events from a rejected group are not mixed with new events, so
+    that new events are not delayed by the bisection.
     """
     members: list[Member] = []
     lost: list[Submission] = []
@@ -127,14 +127,15 @@ def take_group(line: Line, routes: Routes, durability: Durability, entropy: Entr
         count += 1
         if name is not None:
             named[name] = member
-    # taken last, so that nobody is lost if anything above fails
+    # Dequeue last, so that an exception above loses no submission.
     return Group(members, _without(line.take(count), refused), lost, refused)
 
 
 def verdicts(member: Member, appended: Appended) -> Iterator[tuple[Submission, Outcome | None]]:
-    """What each one who waits for this event is told; None for a request that has to be appended on its own.
+    """Yield each waiting request with its outcome, or with None if it must be appended separately.
 
-    That is a follower whose leader turned out to be refused itself: what it must be compared with was never read.
+    That happens when the leader conflicts with a stored key and the follower differs from the leader. The follower may
+    still match the stored request.
     """
     leader = member.submission
     body: bytes | None
@@ -169,7 +170,7 @@ def _without(taken: list[Submission], refused: list[tuple[Submission, Problem]])
 
 
 def _may_part(last: Submission, following: Submission, rows: int, size: int) -> bool:
-    """Whether a full group may end between these two, if it would have so many rows and bytes with the second."""
+    """Return whether a full group may end between these submissions. `rows` and `size` include the second."""
     is_within_a_batch = following.batch is not None and following.batch is last.batch
     return not is_within_a_batch or rows > MOST_BATCH_ROWS or size > MOST_BATCH_BYTES
 

@@ -1,7 +1,7 @@
-"""Events on their way into the journal, with their senders waiting.
+"""Events waiting to be appended to the journal, their outcomes, and their queue.
 
-Owns the shape of one, of what becomes of it, and the line in which they wait. Invariant: whoever takes a submission
-from the line settles it or puts it back; a sender that has left meanwhile changes nothing about the event.
+Code that takes a submission from the queue must resolve it or put it back. A client that disconnects does not affect
+its event.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from relay.web.problems import Problem
 
 
 class Stored(NamedTuple):
-    """The event is durable; `body` is its 202."""
+    """The event is durable. `body` is the 202 response body."""
 
     body: bytes
 
 
 class Replayed(NamedTuple):
-    """An earlier request of that name stored it; `body` is that one's 202."""
+    """An earlier request with this idempotency key stored the event. `body` is its response body."""
 
     body: bytes
 
@@ -36,9 +36,10 @@ Outcome = Stored | Replayed | Problem
 
 
 class Checked(NamedTuple):
-    """The payload may be taken: the schema that it fits, None where there is none to fit, by which catalogue's version.
+    """A payload that passed validation.
 
-    `by` is None for what no catalogue has a say in.
+    `schema` is the schema that it matched, if any. `catalog_version` is None for events that are exempt from
+    validation.
     """
 
     schema: str | None
@@ -46,7 +47,7 @@ class Checked(NamedTuple):
 
 
 UNCHECKED = Checked(None, None)
-"""An event of Relay's own."""
+"""The result for events that Relay generates itself."""
 
 
 def _future() -> asyncio.Future[Outcome]:
@@ -55,12 +56,12 @@ def _future() -> asyncio.Future[Outcome]:
 
 @dataclass(slots=True, eq=False)
 class Submission:
-    """An accepted event. `key` and `fingerprint` are None where its sender did not name the request.
+    """A validated event and its pending outcome.
 
-    `accepted_at` is in seconds of the process's monotonic clock. `company` is how many events may be in one append with
-    it, itself included, None for as many as fit: after each refusal it is half as many. Events of one batch share their
-    `batch`, which says nothing else. `only` names the endpoint of an event that is for that one alone. `wanted` is the
-    schema that the sender named, `checked_by` the version of the catalogue that the payload was checked by, if by any.
+    `key` and `fingerprint` are None without an idempotency key. `accepted_at` is a monotonic time. `max_group_size` is
+    None until the database rejects the event's group, and halves with each rejection. `batch` is an opaque marker
+    shared by the events of one batch request. `target_endpoint` restricts the event to one endpoint. `catalog_version`
+    is the version of the schema catalog that validated the payload, if any.
     """
 
     envelope: Envelope
@@ -77,17 +78,17 @@ class Submission:
 
     @property
     def name(self) -> tuple[str, str, str] | None:
-        """What another submission must share to be the same request."""
+        """The idempotency key with its tenant and source, or None without a key."""
         return None if self.key is None else (self.envelope.tenant, self.envelope.source, self.key)
 
     def settle(self, outcome: Outcome) -> None:
-        """Tell the sender, if it still waits."""
+        """Set the outcome, unless it is already set or canceled."""
         if not self.outcome.done():
             self.outcome.set_result(outcome)
 
 
 class Line:
-    """Submissions in the order in which they are to be appended, with the bytes of their payloads."""
+    """A FIFO queue of submissions that tracks their total payload size."""
 
     def __init__(self) -> None:
         self._submissions: deque[Submission] = deque()
@@ -100,22 +101,21 @@ class Line:
         return iter(self._submissions)
 
     def join(self, submission: Submission) -> None:
-        """Stand at the end."""
         self._submissions.append(submission)
         self.payload_bytes += len(submission.envelope.payload)
 
     def take(self, count: int) -> list[Submission]:
-        """Take so many from the front."""
+        """Remove and return the first `count` submissions."""
         taken = [self._submissions.popleft() for _ in range(count)]
         self.payload_bytes -= sum([len(submission.envelope.payload) for submission in taken])
         return taken
 
     def take_older(self, than: float) -> list[Submission]:
-        """Take those from the front that were accepted before that moment."""
+        """Remove and return the leading submissions that were accepted before `cutoff`."""
         return self.take(sum(1 for _ in takewhile(lambda each: each.accepted_at < than, self._submissions)))
 
     def take_outdated(self, catalogue: int) -> list[Submission]:
-        """Take those out that were checked by another version of the catalogue."""
+        """Remove and return the submissions that were validated against another catalog version."""
         outdated = [each for each in self._submissions if each.checked_by != catalogue and each.checked_by is not None]
         if outdated:
             self._submissions = deque(each for each in self._submissions if each.checked_by in (catalogue, None))
@@ -123,6 +123,6 @@ class Line:
         return outdated
 
     def put_back(self, submissions: Sequence[Submission]) -> None:
-        """Put them in front again, in their order."""
+        """Return submissions to the front of the queue, keeping their order."""
         self._submissions.extendleft(reversed(submissions))
         self.payload_bytes += sum([len(submission.envelope.payload) for submission in submissions])

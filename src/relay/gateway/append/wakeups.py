@@ -1,9 +1,8 @@
-"""Telling dispatchers that something is due.
+"""Notify dispatchers that deliveries are due.
 
-Owns the moment of it: after the append, apart from it, one call at a time. What becomes due meanwhile, or within
-`SPACING_SECONDS` of the last call, shares the next one: a dispatcher that was just woken looks again after as long
-anyway, and each call costs two processes here and one of each dispatcher's. Invariant: a wake-up that fails delays a
-delivery until the next poll, and harms nothing else.
+Notifications are sent after the append, one at a time, and coalesced over `MIN_INTERVAL_SECONDS`. Each one wakes
+several processes, and a dispatcher that was just woken claims again after that interval anyway. A failed notification
+only delays deliveries until the next poll.
 """
 
 from __future__ import annotations
@@ -16,13 +15,13 @@ from relay.store.db.errors import StoreRefused, StoreUnavailable
 from relay.store.queue.wakeups import WakeupSender
 
 SPACING_SECONDS = 0.01
-"""From the beginning of one call to that of the next: the pace of a dispatcher's claims."""
+"""Minimum time between the starts of two notifications. It matches the dispatcher's claim pace."""
 
 logger = logging.getLogger(__name__)
 
 
 class Wakeups:
-    """The wake-ups of one process."""
+    """The sender of one process's dispatcher notifications."""
 
     def __init__(self, sender: WakeupSender, ambient: Ambient) -> None:
         self._sender = sender
@@ -32,7 +31,7 @@ class Wakeups:
         self._sending: asyncio.Task[None] | None = None
 
     def announce(self) -> None:
-        """Have a wake-up sent, soon."""
+        """Schedule a notification."""
         self._wanted = True
         if self._sending is None:
             self._sending = asyncio.create_task(self._send(), name="wake-ups")
@@ -43,7 +42,7 @@ class Wakeups:
                 await self._keep_apart()
                 self._wanted = False
                 await self._sender.send()
-        except (StoreUnavailable, StoreRefused) as fault:  # refused: the server's queue of notifications is full
+        except (StoreUnavailable, StoreRefused) as fault:  # A write is rejected if the NOTIFY queue is full.
             self._wanted = False
             logger.warning("wakeup_not_sent", extra={"fields": {"detail": str(fault)}})
         finally:
@@ -56,7 +55,7 @@ class Wakeups:
         self._not_before = max(now, self._not_before) + SPACING_SECONDS
 
     async def finish(self, within: float) -> None:
-        """Wait for the wake-up that is under way, for `within` seconds, and end it then."""
+        """Wait up to `timeout` seconds for the notification in progress, then cancel it."""
         if self._sending is not None:
             _, unfinished = await asyncio.wait([self._sending], timeout=within)
             for task in unfinished:

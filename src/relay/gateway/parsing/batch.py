@@ -1,7 +1,6 @@
-"""The events of a batch, as its JSON array holds them.
+"""Parse the JSON array of a batch request.
 
-Owns the reading of the array: what each element says, and which bytes of the request are its payload. Invariant: a
-payload is a slice of the request, byte for byte; what is wrong with one element is said of that one alone.
+Each payload is a byte-for-byte slice of the request. An invalid element fails only that element.
 """
 
 from __future__ import annotations
@@ -25,18 +24,21 @@ _ABSENT = msgspec.Raw(b"")
 _BETWEEN_ELEMENTS = re.compile(rb"[ \t\n\r,]*")
 _BETWEEN_MEMBERS = re.compile(r"[ \t\n\r:,]*")
 
-_SHAPE = 'an event of a batch is an object {"type", "event_id"?, "payload"}'
-_NO_TYPE = Problem(ErrorCode.TYPE_MISSING, "give the event a type: a string `type` beside its payload")
-_NO_PAYLOAD = Problem(ErrorCode.MALFORMED, f"the event has no payload; {_SHAPE}")
+_SHAPE = 'Each event in a batch must be an object with "type", "payload" and an optional "event_id".'
+_NO_TYPE = Problem(ErrorCode.TYPE_MISSING, "The event has no type. Add a string `type` next to its `payload`.")
+_NO_PAYLOAD = Problem(ErrorCode.MALFORMED, f"The event has no payload. {_SHAPE}")
 _BAD_ID = Problem(
     ErrorCode.MALFORMED,
-    f"event_id is the event's idempotency key: text of 1 to {MAX_KEY_CHARACTERS} visible ASCII characters and no space",
+    (
+        f"`event_id` is the idempotency key and must be 1 to {MAX_KEY_CHARACTERS} visible ASCII characters without "
+        "spaces."
+    ),
 )
-_TOO_DEEP = Problem(ErrorCode.MALFORMED, "the payload is nested too deeply")
+_TOO_DEEP = Problem(ErrorCode.MALFORMED, "The payload is nested too deeply.")
 
 
 class Element(NamedTuple):
-    """One event of a batch. `event_id` is None where its sender gave it no name."""
+    """One event in a batch."""
 
     type: str
     event_id: str | None
@@ -55,8 +57,8 @@ class _Untyped(msgspec.Struct, forbid_unknown_fields=True):
     payload: msgspec.Raw = _ABSENT
 
 
-# An array of Raw would first make an object of each of millions of elements, its length judged afterwards. Of this one
-# the decoder makes the first, one more than a batch may have, and only reads over the others.
+# Decoding a list would allocate an object for each of possibly millions of elements before the length could be checked.
+# With this struct, the decoder keeps one more than the limit and skips the rest.
 _Array = msgspec.defstruct(
     "_Array", [(f"element_{place}", msgspec.Raw, _ABSENT) for place in range(MOST_EVENTS + 1)], array_like=True
 )
@@ -65,25 +67,25 @@ _members = msgspec.json.Decoder(_Members)
 _untyped = msgspec.json.Decoder(_Untyped)
 
 _SHOWN = rb"\uffff"
-"""What the decoder is shown for halves of surrogate pairs. Texts of type or name never have it."""
+"""Replaces lone surrogates before decoding. It is never valid in a type or an event id."""
 
-# Numbers stay text: some are longer than Python wants to convert.
+# Keep numbers as text, because some exceed Python's limit for integer conversion.
 _scanner = JSONDecoder(parse_int=str, parse_float=str, strict=False)
 
 
 def read_elements(body: bytes, max_payload_bytes: int) -> list[Element | Problem]:
-    """The elements in their order, each an event or what is wrong with it.
+    """Return an event or a problem for each element, in order.
 
-    Raises `Refused` where there is no array of at most `MOST_EVENTS` (`malformed`, `payload_too_large`).
+    Raises `Refused` (`malformed`, `payload_too_large`) unless the body is an array of at most `MAX_EVENTS`.
     """
     try:
         shown, raw = decode_json(_split, body)
     except msgspec.ValidationError:
-        raise refuse(ErrorCode.MALFORMED, f"a batch is a JSON array; {_SHAPE}") from None
+        raise refuse(ErrorCode.MALFORMED, f"A batch must be a JSON array. {_SHAPE}") from None
     if len(raw) > MOST_EVENTS:
         raise refuse(
             ErrorCode.PAYLOAD_TOO_LARGE,
-            f"a batch has at most {MOST_EVENTS} events; send these in several",
+            f"A batch can have at most {MOST_EVENTS} events. Split it into smaller batches.",
             limit_events=MOST_EVENTS,
         )
     elements = [_read(each, max_payload_bytes) for each in raw]
@@ -94,7 +96,7 @@ def read_elements(body: bytes, max_payload_bytes: int) -> list[Element | Problem
 
 @lenient
 def _split(text: bytes) -> tuple[bytes, list[msgspec.Raw]]:
-    """The text that the decoder was shown, and its elements, or the first of them where there are too many."""
+    """Return the text that was decoded and its first `MAX_EVENTS` + 1 elements."""
     return text, [each for each in msgspec.structs.astuple(_array.decode(text)) if each is not _ABSENT]
 
 
@@ -115,19 +117,19 @@ def _read(raw: msgspec.Raw, max_payload_bytes: int) -> Element | Problem:
         if event_id is not None:
             check_key(event_id)
     except InvalidEventType as fault:
-        return Problem(ErrorCode.MALFORMED, str(fault))
+        return Problem(ErrorCode.MALFORMED, f"Invalid type: {fault}.")
     except InvalidKey:
         return _BAD_ID
     if not payload:
         return _NO_PAYLOAD
     if len(payload) > max_payload_bytes:
-        detail = f"a payload may have at most {max_payload_bytes} bytes"
+        detail = f"The payload can be at most {max_payload_bytes} bytes."
         return Problem(ErrorCode.PAYLOAD_TOO_LARGE, detail, {"limit_bytes": max_payload_bytes})
     return Element(members.type, event_id, payload)
 
 
 def _read_last(raw: msgspec.Raw) -> _Members | Problem:
-    """The members of an element of which one is no text: another of its name may follow, and that one counts."""
+    """Parse an element that failed typed decoding. A later duplicate key may override the invalid value."""
     try:
         members = _untyped.decode(raw)
     except msgspec.ValidationError as fault:
@@ -141,17 +143,17 @@ def _read_last(raw: msgspec.Raw) -> _Members | Problem:
 
 
 def _told(fault: str) -> Problem:
-    """What is wrong with an element, from what its decoder says."""
+    """Convert the decoder's error message to a problem."""
     if "unknown field" in fault:
         name = fault.partition("`")[2].rpartition("`")[0]
-        return Problem(ErrorCode.MALFORMED, f"{name[:64]!a} is no member of a batch's events; {_SHAPE}")
+        return Problem(ErrorCode.MALFORMED, f"Unknown field {name[:64]!a}. {_SHAPE}")
     return Problem(ErrorCode.MALFORMED, _SHAPE)
 
 
 def _restore(elements: list[Element | Problem], raw: Sequence[msgspec.Raw], body: bytes) -> None:
-    """Give each element the payload that stands in the body, where the decoder was shown other characters.
+    """Restore the original bytes of payloads in which lone surrogates were replaced.
 
-    They took as many bytes, so what was read stands in the body where it stood in what was shown.
+    The substitute has the same length, so offsets are the same in both texts.
     """
     for place, (each, came) in enumerate(zip(raw, _slices(raw, body), strict=True)):
         element = elements[place]
@@ -165,7 +167,7 @@ def _restore(elements: list[Element | Problem], raw: Sequence[msgspec.Raw], body
 
 
 def _slices(raw: Sequence[msgspec.Raw], body: bytes) -> Iterator[bytes]:
-    """The bytes of each element: between two of them are white space and one comma."""
+    """Yield each element's original bytes. Only whitespace and a comma separate the elements."""
     at = body.index(b"[") + 1
     for each in raw:
         at = _end(_BETWEEN_ELEMENTS.match(body, at), at)
@@ -174,12 +176,12 @@ def _slices(raw: Sequence[msgspec.Raw], body: bytes) -> Iterator[bytes]:
 
 
 def _place_of(payload: bytes, element: bytes) -> int:
-    """Where the payload stands, which is the last member of that name: both are known to be JSON.
+    """Return the offset of the last `payload` value in an element. Both arguments are valid JSON.
 
-    It is no number, so no other value begins with all of its bytes. Only other members are read, and those are short
-    but for an earlier `payload`.
+    The payload is not a number, so it cannot be a prefix of another value. Only the other members are parsed, and they
+    are short unless `payload` is repeated.
     """
-    # Latin-1 gives each byte a character, so places in the text are places in the bytes.
+    # Latin-1 maps each byte to one character, so text offsets equal byte offsets.
     text = element.decode("latin-1")
     found = 0
     at = _next(text, 1)
@@ -195,10 +197,10 @@ def _place_of(payload: bytes, element: bytes) -> int:
 
 
 def _next(text: str, at: int) -> int:
-    """Where the next name, value or end begins."""
+    """Return the offset of the next key, value or closing brace."""
     return _end(_BETWEEN_MEMBERS.match(text, at), at)
 
 
 def _end(run: re.Match[Any] | None, at: int) -> int:
-    """Where a run that began there ends. It is matched as one: bodies may be millions of blanks."""
+    """Return the end of the match, or `offset`. A regex is used because a body can have millions of spaces."""
     return at if run is None else run.end()

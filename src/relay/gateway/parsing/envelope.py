@@ -1,8 +1,4 @@
-"""The envelope: what a request and one event of it become before the journal.
-
-Owns the ids, the digest and the times of an event. Invariant: everything in an envelope is settled here, once, and what
-was sent under an idempotency key has its fingerprint.
-"""
+"""Build an event's envelope: its ids, digest, timestamps and idempotency fingerprint."""
 
 from __future__ import annotations
 
@@ -19,16 +15,15 @@ from relay.gateway.append.submission import Checked, Submission
 from relay.web.auth.caller import Caller
 
 CHANCE_BYTES = ids.ENTROPY_BYTES
-"""How many random bytes one event takes."""
+"""Random bytes needed per event."""
 
 Forwarded = tuple[tuple[str, str], ...]
 
 
 class Origin(NamedTuple):
-    """What all events of one request have in common.
+    """The data shared by all events in one request.
 
-    `received_at` is the gateway's clock; `arrived` and `checked`, when the request came and when it had been checked,
-    are seconds of the process's monotonic one.
+    `received_at` is the gateway's wall clock time. `arrived` and `validated` are monotonic times.
     """
 
     sender: Caller
@@ -39,10 +34,9 @@ class Origin(NamedTuple):
 
 
 class Posted(NamedTuple):
-    """One event as its sender posted it; a `key` makes it repeatable, `wanted` names a schema for it.
+    """One event as the client sent it. `key` is its idempotency key.
 
-    Without an `event_id` it gets one that is its receipt's id under another prefix: it is found by that without an
-    index of its own.
+    Without an `event_id`, it gets its receipt id with a different prefix, so it can be found without another index.
     """
 
     type: str
@@ -55,7 +49,7 @@ class Posted(NamedTuple):
 
 
 def wrap(origin: Origin, posted: Posted, checked: Checked, chance: bytes, ambient: Ambient) -> Submission:
-    """The event in its envelope, ready to be appended; `chance` is `CHANCE_BYTES` random bytes."""
+    """Build the envelope and return it as a submission. `entropy` is `EVENT_ENTROPY_BYTES` random bytes."""
     received_at = origin.received_at
     made_ms = int(received_at.timestamp()) * 1000 + received_at.microsecond // 1000
     receipt_id = ids.uuid7(made_ms, chance)
@@ -91,5 +85,5 @@ def wrap(origin: Origin, posted: Posted, checked: Checked, chance: bytes, ambien
 
 
 def _microseconds(seconds: float) -> int:
-    # the column is an integer, and no request that took longer has anything to tell
+    # Clamp to the range of the 32-bit column.
     return min(int(seconds * 1e6), 2**31 - 1)

@@ -1,7 +1,7 @@
-"""The request headers that an event's ingest looks at, and what each of them says.
+"""Parse the request headers that ingest uses.
 
-Owns the reading of each. Invariant: a header that appears twice is read as one list (RFC 9110, 5.3) or refused, so none
-of two contradicting values is taken in silence.
+A repeated header is combined into a list (RFC 9110, section 5.3) or rejected. One of two conflicting values is never
+chosen silently.
 """
 
 from __future__ import annotations
@@ -28,10 +28,9 @@ TRACEPARENT = b"traceparent"
 TRACESTATE = b"tracestate"
 
 PREFIX = b"ce-"
-"""How the names of a CloudEvent's headers begin."""
 
 CLOUDEVENT = b"(cloudevent)"
-"""What stands among the wanted headers where any of those came; its value is the name of one that came twice."""
+"""A synthetic key that is present if any `ce-` header is. Its value is the name of a repeated one, or empty."""
 
 _WANTED = frozenset(
     {
@@ -50,10 +49,9 @@ _WANTED = frozenset(
 )
 
 MOST_HOPS = 8
-"""An event that went through more Relays than this runs in a circle."""
+"""An event that has passed through more Relay instances than this is in a loop."""
 
 OPAQUE = "application/octet-stream"
-"""The content type of bytes that came without one."""
 
 _PRINTABLE = re.compile(r"[!-~](?:[\t -~]*[!-~])?")
 
@@ -66,7 +64,7 @@ Headers = Mapping[bytes, bytes]
 
 
 def read_headers(raw: Iterable[tuple[bytes, bytes]]) -> Headers:
-    """The wanted ones among a request's headers and those of a CloudEvent, names in lower case."""
+    """Return the ingest and CloudEvents headers, keyed by lowercase name."""
     found: dict[bytes, bytes] = {}
     for name, value in raw:
         if name in _WANTED:
@@ -78,20 +76,18 @@ def read_headers(raw: Iterable[tuple[bytes, bytes]]) -> Headers:
 
 
 def read_content_type(headers: Headers) -> str:
-    """The payload's content type. Raises `Refused` (`content_type`) for what is not taken.
+    """Return the payload's content type. Raises `Refused` (`content_type`).
 
-    Without `Relay-Event-Type` the type has to be found in the payload, so only JSON in UTF-8 will do. A content coding
-    is never taken: it would have to travel on with the payload, and nothing says that an endpoint knows it.
+    Without `Relay-Event-Type`, the type is read from the payload, so it must be UTF-8 JSON. A content encoding is
+    always rejected, because it would have to be forwarded and endpoints may not support it.
     """
     if EVENT_TYPE in headers:
         return read_any_content_type(headers)
-    return read_json_content_type(
-        headers, "; or name the event's type in the header Relay-Event-Type and send any content type"
-    )
+    return read_json_content_type(headers, " To send any other content type, set the Relay-Event-Type header.")
 
 
 def read_json_content_type(headers: Headers, otherwise: str = "") -> str:
-    """The same where only JSON will do; a refusal ends with `otherwise`."""
+    """Return the content type, which must be JSON. `hint` is appended to the error message."""
     _refuse_coding(headers)
     value = headers.get(CONTENT_TYPE, b"")
     fault = content_type_fault(value)
@@ -101,7 +97,7 @@ def read_json_content_type(headers: Headers, otherwise: str = "") -> str:
 
 
 def read_any_content_type(headers: Headers) -> str:
-    """The same where the type is known, so that any will do, or none."""
+    """Return the content type of a payload that Relay does not need to parse."""
     _refuse_coding(headers)
     value = headers.get(CONTENT_TYPE, b"")
     fault = _opaque_fault(value)
@@ -111,44 +107,47 @@ def read_any_content_type(headers: Headers) -> str:
 
 
 def read_hops(headers: Headers) -> int:
-    """How many Relays the event went through. Raises `Refused` (`malformed`, `relay_loop`)."""
+    """Return how many Relay instances the event has passed through. Raises `Refused` (`malformed`, `relay_loop`)."""
     value = headers.get(HOPS)
     if value is None:
         return 0
     if not value.isdigit():
-        raise refuse(ErrorCode.MALFORMED, "Relay-Hops is a whole number")
+        raise refuse(ErrorCode.MALFORMED, "Relay-Hops must be a non-negative integer.")
     digits = value.lstrip(b"0")
     if len(digits) > 1 or int(value[-1:]) > MOST_HOPS:
-        raise refuse(ErrorCode.RELAY_LOOP, f"the event went through more than {MOST_HOPS} Relays; look for the circle")
+        raise refuse(
+            ErrorCode.RELAY_LOOP,
+            f"The event passed through more than {MOST_HOPS} Relay instances. Check your endpoints for a loop.",
+        )
     return int(digits or b"0")
 
 
 def read_key(headers: Headers) -> str | None:
-    """The sender's name for the request, None without one. Raises `Refused` (`malformed`)."""
+    """Return the idempotency key, if any. Raises `Refused` (`malformed`)."""
     value = headers.get(IDEMPOTENCY_KEY)
     if value is None:
         return None
     try:
         return parse_key(value.decode("latin-1"))
     except InvalidKey as fault:
-        raise refuse(ErrorCode.MALFORMED, str(fault)) from None
+        raise refuse(ErrorCode.MALFORMED, f"Invalid header: {fault}.") from None
 
 
 def read_schema(headers: Headers) -> SchemaName | None:
-    """The schema that the sender wants its event checked against, None without one. Raises `Refused` (`malformed`)."""
+    """Return the schema that the client requested, if any. Raises `Refused` (`malformed`)."""
     value = headers.get(SCHEMA)
     if value is None:
         return None
     try:
         return read_name(value.decode("latin-1").strip())
     except InvalidSchemaName as fault:
-        raise refuse(ErrorCode.MALFORMED, f"Relay-Schema: {fault}") from None
+        raise refuse(ErrorCode.MALFORMED, f"Invalid Relay-Schema header: {fault}.") from None
 
 
 def read_context(headers: Headers) -> tuple[tuple[str, str], ...]:
-    """The trace that the event belongs to, as what goes on with it. An invalid one is left out, as the standard wants.
+    """Return the trace headers to forward. Invalid ones are dropped, and `traceparent` is rewritten as version 00.
 
-    Source: Trace Context level 2, 3.2.2.3 and 3.3.1. The `traceparent` is written anew in version 00.
+    See W3C Trace Context Level 2, sections 3.2.2.3 and 3.3.1.
     """
     value = headers.get(TRACEPARENT)
     parent = read_traceparent(value.decode("latin-1").strip()) if value is not None else None
@@ -162,20 +161,20 @@ def read_context(headers: Headers) -> tuple[tuple[str, str], ...]:
 def _refuse_coding(headers: Headers) -> None:
     coding = headers.get(CONTENT_ENCODING)
     if coding is not None and coding.strip().lower() != b"identity":
-        raise refuse(ErrorCode.CONTENT_TYPE, "send the body as it is, without a Content-Encoding")
+        raise refuse(ErrorCode.CONTENT_TYPE, "Content-Encoding is not supported. Send the body uncompressed.")
 
 
 def _opaque_fault(value: bytes) -> str | None:
-    """What to do about a content type where any will do, None if nothing: it goes on to endpoints as it is."""
+    """Return why a content type cannot be forwarded to endpoints, or None if it can."""
     if len(value) > LONGEST_CONTENT_TYPE:
-        return f"a Content-Type has at most {LONGEST_CONTENT_TYPE} characters"
+        return f"Content-Type can be at most {LONGEST_CONTENT_TYPE} characters long."
     if value and not _PRINTABLE.fullmatch(value.decode("latin-1")):
-        return "a Content-Type is visible ASCII"
+        return "Content-Type must contain only printable ASCII characters."
     return None
 
 
 def _read_tracestate(text: str) -> str:
-    """The valid state, shortened as the standard says: first the long members, then from the right. Else empty."""
+    """Return `tracestate`, or "" if it is invalid. To shorten it, drop long members first, then the last ones."""
     members = [member for part in text.split(",") if (member := part.strip(" \t"))]
     if len(members) > _MOST_STATE_MEMBERS or not all(map(_STATE_MEMBER.fullmatch, members)):
         return ""

@@ -1,8 +1,7 @@
-"""What of a payload Relay must understand: that it is JSON, and which type the event has.
+"""Check that a payload is JSON and read its event type.
 
-Owns that look at the bytes. Nothing of the payload but `type` becomes a value, so numbers of any size, repeated names,
-escaped zero characters and lone surrogates pass untouched. Invariant: the payload itself is never changed, and what is
-accepted is UTF-8 without a byte order mark and JSON by RFC 8259.
+Only `type` is decoded, so large numbers, duplicate keys, escaped NULs and lone surrogates pass through unchanged. The
+payload must be RFC 8259 JSON in UTF-8 without a byte order mark.
 """
 
 from __future__ import annotations
@@ -28,27 +27,30 @@ _decode_untyped = lenient(msgspec.json.Decoder(_Untyped).decode)
 
 
 def read_type(headers: Headers, payload: bytes) -> str:
-    """The event's type: the header's, else the payload's. Raises `Refused` (`malformed`, `type_missing`)."""
+    """Return the event type from the header, or else the payload. Raises `Refused` (`malformed`, `type_missing`)."""
     header = headers.get(EVENT_TYPE)
     text = _read_payload_type(payload) if header is None else header.decode("latin-1")
     if not text:
         raise refuse(
             ErrorCode.TYPE_MISSING,
-            "give the event a type: a top-level string `type` in its JSON, or the header Relay-Event-Type",
+            (
+                "The event has no type. Add a top-level string `type` to the JSON body, or set the "
+                "Relay-Event-Type header."
+            ),
         )
     try:
         return check_event_type(text)
     except InvalidEventType as fault:
-        raise refuse(ErrorCode.MALFORMED, str(fault)) from None
+        raise refuse(ErrorCode.MALFORMED, f"Invalid type: {fault}.") from None
 
 
 def _read_payload_type(payload: bytes) -> str:
-    """The top-level string `type`, empty if there is none; the last one where the name is repeated."""
+    """Return the top-level string `type`, or "" if there is none. The last duplicate wins."""
     try:
         found = decode_json(_decode, payload).type
     except msgspec.ValidationError as fault:
         if str(fault).endswith("`$.type`"):
-            # the first one that is no string has ended the reading; what counts is the last one of the name
+            # Decoding stopped at a `type` that is not a string, but a later duplicate may override it.
             return text_of(decode_json(_decode_untyped, payload).type) or ""
-        raise refuse(ErrorCode.MALFORMED, "the body is JSON but no object; an event is an object") from None
+        raise refuse(ErrorCode.MALFORMED, "The body must be a JSON object.") from None
     return "" if found is msgspec.UNSET else found

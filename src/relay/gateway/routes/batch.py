@@ -1,7 +1,6 @@
-"""`POST /v1/events/batch`: up to a thousand events in one request, and a result for each.
+"""`POST /v1/events/batch`: accept up to 1,000 events and return a result for each.
 
-Owns the order of the checks and the answer's shape. Invariant: each event is refused, stored or answered again as it
-would be in a request of its own, in the order of the array, and what becomes of one changes nothing for another.
+Events are handled in order and independently. Each is rejected, stored or replayed as it would be in its own request.
 """
 
 from __future__ import annotations
@@ -45,18 +44,18 @@ PATH = "/v1/events/batch"
 _PAYLOAD_TYPE = "application/json"
 
 CHECKING_SECONDS = 10.0
-"""How long the events of one batch are checked against their schemas; those that are left then are to come again."""
+"""Time limit for validating one batch. The remaining events fail with `overloaded`."""
 
 _OF_ONE_EVENT = {
-    IDEMPOTENCY_KEY: "a batch has no Idempotency-Key: give each event of it an event_id",
-    EVENT_TYPE: "a batch has no Relay-Event-Type: each event of it has its own type",
-    SCHEMA: "a batch has no Relay-Schema: each event of it is checked against its type's newest schema",
-    CLOUDEVENT: "a batch has no ce- headers: post each CloudEvent to /v1/events",
+    IDEMPOTENCY_KEY: "A batch cannot have an Idempotency-Key header. Give each event an `event_id` instead.",
+    EVENT_TYPE: "A batch cannot have a Relay-Event-Type header. Give each event a `type` instead.",
+    SCHEMA: "A batch cannot have a Relay-Schema header. Each event is validated against its type's latest schema.",
+    CLOUDEVENT: "A batch cannot have ce- headers. Send each CloudEvent to /v1/events.",
 }
 
 
 class Batch(Route):
-    """The route of one process."""
+    """The ASGI app for `POST /v1/events/batch`."""
 
     def __init__(
         self,
@@ -98,7 +97,7 @@ class Batch(Route):
         taken = self._wrap(origin, posted, checked)
         submissions = [each for each in taken if isinstance(each, Submission)]
         if submissions:
-            # the last of the checks, since it leaves a trace
+            # This check comes last because it writes to the database.
             await self._senders.take_once(
                 sent, PATH, None, None, [each.key for each in submissions if each.key is not None]
             )
@@ -112,7 +111,7 @@ class Batch(Route):
         return self._answer(outcomes)
 
     async def _check(self, sender: Caller, posted: Sequence[Posted | Problem]) -> list[Checked | Problem]:
-        """What the schemas say of each event, or what was wrong with it before."""
+        """Validate each event against its schema. Earlier problems pass through."""
         ends = self._ambient.monotonic() + CHECKING_SECONDS
         checked: list[Checked | Problem] = []
         for each in posted:
@@ -134,16 +133,16 @@ class Batch(Route):
             if isinstance(verdict, Problem):
                 taken.append(verdict)
                 continue
-            assert isinstance(event, Posted), "what was wrong with an event before is its verdict"
+            assert isinstance(event, Posted), "an event that failed parsing keeps its problem"
             its_chance = chance[place * CHANCE_BYTES : (place + 1) * CHANCE_BYTES]
             taken.append(wrap(origin, event, verdict, its_chance, self._ambient))
         return taken
 
     def _answer(self, outcomes: Sequence[Outcome]) -> Answer:
-        """One result for each event; or, where the same fault of Relay's kept every one out, that fault for the whole.
+        """Return one result per event, or fail the whole request in two cases.
 
-        Such a fault is over in a moment, and a sender that looks at nothing but the status must not miss it. Nor is
-        there a result for whose credential has ended meanwhile, where nothing was taken by it before.
+        If every event failed with the same server error, clients that check only the status must see it and retry. If
+        the credential has become invalid and no event was accepted, the response is a 401.
         """
         if not any(isinstance(each, Stored | Replayed) for each in outcomes):
             for each in outcomes:
@@ -185,10 +184,10 @@ def _posted(sent: Proven, elements: Sequence[Element | Problem], forwarded: Forw
 
 
 def _check_headers(headers: Headers) -> None:
-    """Raises `Refused` (`content_type`, `malformed`) where a header is not for a batch."""
+    """Raise `Refused` (`content_type`, `malformed`) if a header is not valid for a batch."""
     read_json_content_type(headers)
     if b"cloudevents" in headers[CONTENT_TYPE].lower():
-        raise refuse(ErrorCode.CONTENT_TYPE, "a batch is application/json; post each CloudEvent to /v1/events")
+        raise refuse(ErrorCode.CONTENT_TYPE, "A batch must be application/json. Send each CloudEvent to /v1/events.")
     for header, instead in _OF_ONE_EVENT.items():
         if header in headers:
             raise refuse(ErrorCode.MALFORMED, instead)

@@ -1,7 +1,6 @@
-"""What the routes that take events have in common, as bare ASGI: the busiest ones take no framework's detour.
+"""The base class of the ingest routes. They use plain ASGI to avoid framework overhead.
 
-Owns the way of a request around its checks: who reads the body, what becomes of a refusal, of a client that left and of
-a bug, and what is counted. Invariant: each request is answered once, and its time counted, unless its client left.
+Each request gets exactly one response and is timed, unless its client disconnects.
 """
 
 from __future__ import annotations
@@ -24,13 +23,15 @@ from relay.web.middleware import BUG
 from relay.web.problems import ErrorCode, Problem, Refused
 from relay.web.responses import Answer
 
-NOT_POST = Problem(ErrorCode.METHOD_NOT_ALLOWED, "events are posted here", headers=((b"allow", b"POST"),))
+NOT_POST = Problem(
+    ErrorCode.METHOD_NOT_ALLOWED, "This path accepts only POST requests.", headers=((b"allow", b"POST"),)
+)
 
 logger = logging.getLogger(__name__)
 
 
 class Route(ABC):
-    """One route of one process; bodies have at most `max_body_bytes`."""
+    """An ASGI app that accepts events, with bodies of up to `max_body_bytes`."""
 
     def __init__(
         self,
@@ -52,7 +53,6 @@ class Route(ABC):
         self._traces = traces
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Serve one request."""
         arrived = self._ambient.monotonic()
         headers = read_headers(scope["headers"])
         is_post = scope["method"] == "POST"
@@ -78,7 +78,7 @@ class Route(ABC):
     async def _accept(
         self, peer: Peer | None, headers: Headers, intake: Intake, arrived: float, trace: RequestTrace | None
     ) -> Answer:
-        """The checks in their order, the envelope, the append. Raises `Refused` and `Disconnected`."""
+        """Validate and append the request's events. Raises `Refused` or `Disconnected`."""
 
     def _count(self, problem: Problem) -> None:
         counted_as = problem.kind.counted_as

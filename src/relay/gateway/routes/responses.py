@@ -1,8 +1,7 @@
-"""The 202: what a sender learns about its event.
+"""Build the 202 response to an accepted event.
 
-Owns the wording. The journal position is the one part that the append itself assigns, so the body is made in two
-pieces around it, and the same two pieces are stored for later requests of the same name. Invariant: a replay's body is
-the first answer's, byte for byte.
+The append assigns the journal position, so the body is built as two pieces around it. The pieces are stored with the
+idempotency key, so a replay returns exactly the same bytes.
 """
 
 from __future__ import annotations
@@ -24,17 +23,17 @@ REPLAY = (b"relay-idempotent-replay", b"true")
 
 
 def accepted(body: bytes) -> Answer:
-    """The answer to a new event."""
+    """Return the response to a new event."""
     return Answer(202, JSON, body)
 
 
 def replayed(body: bytes) -> Answer:
-    """The answer to a request that repeats an earlier one."""
+    """Return the response to a repeated request."""
     return Answer(202, JSON, body, (REPLAY,))
 
 
 def head(envelope: Envelope) -> bytes:
-    """The body up to the journal position."""
+    """Return the body up to the journal position."""
     return (
         f'{{"receipt_id":"{ids.write(ids.RECEIPT, envelope.receipt_id)}",'
         f'"event_id":{_text(envelope.event_id)},"journal_pos":"'
@@ -42,7 +41,7 @@ def head(envelope: Envelope) -> bytes:
 
 
 def tail(received_at: datetime, durability: Durability, deliveries: Iterable[tuple[UUID, str]]) -> bytes:
-    """The body from behind the journal position: `deliveries` pairs each id with what `target` made."""
+    """Return the body after the journal position. `deliveries` pairs each id with its `target` fragment."""
     owed = ",".join([f'{{"id":"{delivery}",{about}' for delivery, about in deliveries])
     return (
         f'","received_at":"{timestamps.write(received_at)}",'
@@ -51,7 +50,7 @@ def tail(received_at: datetime, durability: Durability, deliveries: Iterable[tup
 
 
 def target(rule: Rule) -> str:
-    """What the answer says of the endpoint that a delivery is for; the same for every event that it gets."""
+    """Return the endpoint's part of a delivery object. It is the same for every event."""
     return f'"endpoint_id":"{ids.write(ids.ENDPOINT, rule.endpoint_id)}","consumer":{_text(rule.consumer)}}}'
 
 

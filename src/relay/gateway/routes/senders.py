@@ -1,7 +1,6 @@
-"""Who sends: the tenant and the source that a request belongs to, and whether it may send at all.
+"""Authenticate and authorize ingest requests, and protect signed requests against replay.
 
-Owns the order of these checks for events, and the names of signed ones. Invariant: nothing below the gateway learns of
-a sender in any other way, and a request that was refused here has stored nothing.
+This is the only source of an event's tenant and source. A request that is rejected here stores nothing.
 """
 
 from __future__ import annotations
@@ -20,11 +19,11 @@ from relay.web.auth.replay_guard import Once
 from relay.web.bodies import BodyReader, Intake
 from relay.web.problems import ErrorCode, Problem, Refused
 
-AWAY = Problem(ErrorCode.DATABASE_UNAVAILABLE, "the database did not answer; send the event again in a moment")
+AWAY = Problem(ErrorCode.DATABASE_UNAVAILABLE, "The database did not respond. Send the event again in a moment.")
 
 
 class Senders:
-    """Identifies the senders of one process's events."""
+    """The authentication checks of the ingest routes."""
 
     def __init__(self, *, prover: Prover, requests: SignedRequests) -> None:
         self._prover = prover
@@ -32,13 +31,12 @@ class Senders:
 
     @property
     def register(self) -> Register:
-        """The credentials by which it identifies."""
         return self._prover.register
 
     async def identify(self, peer: Peer | None, headers: Headers, intake: Intake, bodies: BodyReader) -> Proven:
-        """The sender of a request that came from `peer`.
+        """Authenticate a request.
 
-        Raises `Refused` where it is nobody's or may not send, and for its body's faults.
+        Raises `Refused` if the credential is invalid or lacks the ingest scope, or if the body cannot be read.
         """
         try:
             proven = await self._prover.prove(peer, headers, lambda: bodies.read(intake))
@@ -48,7 +46,7 @@ class Senders:
         return proven
 
     async def check_again(self, caller: Caller) -> None:
-        """For a request of which nothing is appended: raises `Refused` if its credential has ended meanwhile."""
+        """Raise `Refused` if the credential is no longer valid. Use this when no append will check it."""
         try:
             refusal = self.register.still_holds(await self.register.newest(), caller)
         except StoreUnavailable:
@@ -59,9 +57,9 @@ class Senders:
     async def take_once(
         self, proven: Proven, path: str, name: str | None, event_type: str | None, names: Sequence[str] = ()
     ) -> None:
-        """Let a signed request count once; any other one passes. Raises `Refused` (`signature_invalid`).
+        """Raise `Refused` (`signature_invalid`) if a signature is reused for a different request.
 
-        `names` are those of all its events, `name` is the request's own.
+        `key` is the request's idempotency key, and `keys` are those of all its events. Unsigned requests always pass.
         """
         if proven.digest is None:
             return
@@ -72,7 +70,7 @@ class Senders:
 
 
 def named(proven: Proven, name: str | None, place: int | None = None) -> str | None:
-    """What a request, or one event of it, is known by: its sender's name for it, else the signature's if it has one."""
+    """Return the client's idempotency key. A signed request without one gets a key derived from its digest."""
     if name is not None or proven.digest is None:
         return name
     return name_of(proven.digest, place)

@@ -1,8 +1,4 @@
-"""`POST /v1/events`: one event, whose payload is the request's body.
-
-Owns the order of the checks. Invariant: an event is either refused before anything is stored, or durable when its 202
-leaves.
-"""
+"""`POST /v1/events`: accept one event whose payload is the request body."""
 
 from __future__ import annotations
 
@@ -29,7 +25,7 @@ PATH = "/v1/events"
 
 
 class Ingest(Route):
-    """The route of one process."""
+    """The ASGI app for `POST /v1/events`."""
 
     async def _accept(
         self, peer: Peer | None, headers: Headers, intake: Intake, arrived: float, trace: RequestTrace | None
@@ -47,11 +43,11 @@ class Ingest(Route):
             posted = Posted(read_type(headers, payload), key, key, content_type, payload, forwarded, wanted)
         else:
             event, own = read_cloudevent(mode, headers, payload)
-            # a request that its sender named bears that name; the event keeps its id
+            # An explicit Idempotency-Key takes precedence. The event keeps its CloudEvents id.
             posted = Posted(event.type, event.id, key or event.key, content_type, payload, forwarded + own, wanted)
         posted = posted._replace(key=named(sent, posted.key))
         checked = await self._check(sent.caller, posted)
-        # the last of the checks, since it leaves a trace
+        # This check comes last because it writes to the database.
         await self._senders.take_once(sent, PATH, posted.key, posted.type, [posted.key] if posted.key else [])
         origin = Origin(sent.caller, now, arrived, self._ambient.monotonic(), hops)
         submission = wrap(origin, posted, checked, self._ambient.entropy(CHANCE_BYTES), self._ambient)
@@ -64,7 +60,7 @@ class Ingest(Route):
         return self._answer(outcome)
 
     async def _check(self, caller: Caller, posted: Posted) -> Checked:
-        """By which schema the payload may be taken. Raises `Refused`."""
+        """Validate the payload against its schema. Raises `Refused`."""
         asked = Asked(caller.tenant, caller.source, posted.key, posted.type, posted.wanted, posted.payload)
         checked = await self._checks.check(asked)
         if isinstance(checked, Problem):

@@ -1,8 +1,7 @@
-"""The spans of a request that posts events, while it is served.
+"""Collect span data while an ingest request is served.
 
-Owns what is known of them until the request is answered; nothing is made of it here. What a request's events carry on
-is the span of their way into the journal, so that each attempt links to it. Invariant: without tracing an event carries
-on what its sender sent, and nothing is drawn or kept for it.
+Events store the context of the publish span, so that each attempt can link to it. With tracing disabled, this module is
+not used, and events keep the client's trace context.
 """
 
 from __future__ import annotations
@@ -22,13 +21,13 @@ from relay.web.auth.caller import Caller
 
 SPAN_BYTES = 8
 ENTROPY_BYTES = TRACE_ENTROPY_BYTES + SPAN_BYTES
-"""How many random bytes one request takes."""
+"""Random bytes needed per request."""
 
 Forwarded = tuple[tuple[str, str], ...]
 
 
 class RequestTrace:
-    """One request's spans; `entropy` is `ENTROPY_BYTES` random bytes."""
+    """One request's spans. `entropy` is `ENTROPY_BYTES` random bytes."""
 
     __slots__ = ("_caller", "_producer", "_published", "_server")
 
@@ -41,20 +40,20 @@ class RequestTrace:
         self._published: PublishedTrace | None = None
 
     def carried(self, context: Forwarded) -> Forwarded:
-        """What events carry on, in place of the sender's own context."""
+        """Return the client's trace headers with `traceparent` replaced by the publish span's."""
         return (("traceparent", str(self._producer)), *(each for each in context if each[0] != "traceparent"))
 
     def published(self, after: float, until: float, caller: Caller, count: int) -> None:
-        """So many events were stored; both times are seconds since the request arrived."""
+        """Record that `count` events were stored. Both times are seconds since the request arrived."""
         self._published = PublishedTrace(after, until, count, caller.tenant, caller.source)
 
     def named(self, event_type: str, event_id: str, receipt_id: UUID, forwarded: Forwarded) -> None:
-        """What was stored is this one event."""
-        assert self._published is not None, "what has a name was published"
+        """Add the details of a single event to the publish span."""
+        assert self._published is not None, "the publish is recorded before its event"
         self._published = self._published._replace(
             event_type=event_type, event_id=event_id, receipt_id=receipt_id, forwarded=forwarded
         )
 
     def served(self, scheme: str, path: str, status: int) -> ServedTrace:
-        """The request is answered."""
+        """Return the finished request's span data."""
         return ServedTrace(scheme, path, status, self._caller, self._server, self._producer, self._published)
