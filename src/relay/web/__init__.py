@@ -1,5 +1,5 @@
-"""What the HTTP rooms share: problem documents, bodies within limits, pages, instants, and the way an answer leaves.
+"""Code shared by the HTTP packages: problem documents, size-limited bodies, pagination and timestamps.
 
-Owns nothing of any route. Speaks ASGI as it is, without a framework, so that the ingest route may do without one.
-Invariant: whatever goes wrong, the client gets a problem document whose `code` stands in one table.
+It works on plain ASGI, so the ingest routes need no framework. Every error becomes a problem document with a `code`
+from the table in `problems`.
 """

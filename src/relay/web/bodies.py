@@ -1,9 +1,7 @@
-"""One request's body coming in and its answer going out.
+"""Read request bodies within size and time limits, and send responses.
 
-Owns reading within a limit of bytes and of time, for bodies of declared length and chunked ones alike, and the end of
-a connection whose request was answered before its end. Invariant: never more than the limit and what the server has
-buffered beyond it are held, whatever a `Content-Length` claims, nor more than `MOST_UNDER_READ` of all bodies together,
-and neither a body nor its rest is waited for for ever.
+The limits apply to both fixed-length and chunked bodies, whatever `Content-Length` claims. Incomplete bodies use at
+most `MAX_BUFFERED_BYTES` in total. If a response is sent before the body has been read, the connection is closed.
 """
 
 from __future__ import annotations
@@ -16,72 +14,67 @@ from relay.web.problems import ErrorCode, Refused, refuse
 from relay.web.responses import Answer
 
 READ_SECONDS = 30.0
-"""How long a whole body may take, give or take a second."""
+"""Time limit for reading a whole body, accurate to about a second."""
 
 DISCARD_SECONDS = 2.0
 DISCARD_BYTES = 32 * 1024 * 1024
-"""What a client that goes on sending after its answer is granted before the connection is closed under it."""
+"""How long, and how much, to keep reading from a client after its response, before closing the connection."""
 
 MOST_UNDER_READ = 128 * 1024 * 1024
-"""Bytes of bodies that have come in parts and are not whole yet, in one process."""
+"""Maximum total size of incomplete bodies in one process."""
 
 _SWEEP_SECONDS = 1.0
 _CLOSE = (b"connection", b"close")
 
 
 class Disconnected(Exception):
-    """The client left before its request was whole. There is nobody to answer."""
+    """The client disconnected before sending the whole request."""
 
 
 class Heap:
-    """The bytes of unfinished bodies, all together; at most `most`, but for one that is alone."""
+    """The memory budget for incomplete bodies. A single body may exceed it if it is the only one."""
 
     def __init__(self, most: int = MOST_UNDER_READ) -> None:
         self.bytes = 0
         self._most = most
 
     def grow(self, own: int, more: int) -> None:
-        """A body that has `own` bytes here gets `more`. Raises `Refused` (`overloaded`)."""
+        """Reserve `size` more bytes for a body that already has `held`. Raises `Refused` (`overloaded`)."""
         if self.bytes + more > self._most and self.bytes > own:
-            raise refuse(ErrorCode.OVERLOADED, "too many large bodies are being read; send it again in a moment")
+            raise refuse(ErrorCode.OVERLOADED, "Too many large requests are in progress. Try again in a moment.")
         self.bytes += more
 
 
 _HEAP = Heap()
-"""This process's."""
 
 
 class Intake:
-    """One request's body on its way in: `declared` is its `Content-Length`, `chunked` says that it tells no length.
-
-    `ended` says that nothing of it is left to come.
-    """
+    """An incoming request body. `ended` is true once there is nothing more to read."""
 
     __slots__ = ("_receive", "declared", "ended")
 
     def __init__(self, receive: Receive, *, declared: bytes | None, chunked: bool) -> None:
         self._receive = receive
         self.declared = int(declared) if declared is not None and declared.isdigit() else 0
-        # only what certainly has no body has none: a length that cannot be read is for the server to tell the end of
+        # If Content-Length is invalid, assume that there is a body and let the server report its end.
         self.ended = not chunked and (declared is None or (declared.isdigit() and not self.declared))
 
     @classmethod
     def of(cls, scope: Scope, receive: Receive) -> Intake:
-        """The body of the request that `scope` describes."""
         headers = dict(scope["headers"])
         return cls(receive, declared=headers.get(b"content-length"), chunked=b"transfer-encoding" in headers)
 
     async def receive(self) -> Message:
-        """The next message of ASGI."""
+        """Return the next ASGI message."""
         message = await self._receive()
         if not message.get("more_body", False):
             self.ended = True
         return message
 
     async def read(self, limit: int, heap: Heap = _HEAP) -> bytes:
-        """The whole body, at most `limit` bytes. Raises `Refused` (`payload_too_large`, `overloaded`), `Disconnected`.
+        """Read the whole body. Raises `Refused` (`payload_too_large`, `overloaded`) or `Disconnected`.
 
-        A declared length past the limit is refused before anything is read. The time is `BodyReader`'s to bound.
+        A `Content-Length` above `limit` is rejected before reading. `BodyReader` applies the time limit.
         """
         if self.declared > limit:
             raise too_large(limit)
@@ -108,7 +101,7 @@ class Intake:
         return bytes(body)
 
     async def discard(self) -> None:
-        """Let the rest of the body go by, for a moment and within bounds, and keep nothing of it."""
+        """Read and drop the rest of the body, up to a time and size limit."""
         left = DISCARD_BYTES
         try:
             async with asyncio.timeout(DISCARD_SECONDS):
@@ -119,15 +112,13 @@ class Intake:
 
 
 def too_large(limit: int) -> Refused:
-    """The refusal of a body that passes so many bytes."""
-    return refuse(ErrorCode.PAYLOAD_TOO_LARGE, f"the body may have at most {limit} bytes", limit_bytes=limit)
+    return refuse(ErrorCode.PAYLOAD_TOO_LARGE, f"The request body can be at most {limit} bytes.", limit_bytes=limit)
 
 
 class BodyReader:
-    """Reads bodies of at most `limit` bytes, each within `READ_SECONDS`.
+    """A reader that limits each body to `limit` bytes and `READ_SECONDS`.
 
-    One timer a second watches over all reads that are under way: a timer for each would cost a tenth of what the
-    whole ingest of an event may.
+    A single timer checks all reads once a second. A timer per read would add a tenth to the cost of ingesting an event.
     """
 
     def __init__(
@@ -147,10 +138,10 @@ class BodyReader:
         self._sweeping = False
 
     async def read(self, intake: Intake) -> bytes:
-        """The whole body. Raises `Refused` (`payload_too_large`, `body_timeout`, `overloaded`) and `Disconnected`."""
+        """Read the body. Raises `Refused` (`payload_too_large`, `body_timeout`, `overloaded`) or `Disconnected`."""
         task = asyncio.current_task()
         if task is None:
-            raise RuntimeError("a body is read inside a task")
+            raise RuntimeError("a body must be read inside a task")
         loop = task.get_loop()
         self._reading[task] = loop.time()
         if not self._sweeping:
@@ -159,10 +150,10 @@ class BodyReader:
         try:
             return await intake.read(self.limit, self._heap)
         except asyncio.CancelledError:
-            # as asyncio.timeout does it: a cancellation that was not ours stays one
+            # Like asyncio.timeout, let any other cancellation propagate.
             if task in self._late and task.uncancel() == 0:
                 raise refuse(
-                    ErrorCode.BODY_TIMEOUT, f"the body did not arrive within {self._seconds:.0f} seconds"
+                    ErrorCode.BODY_TIMEOUT, f"The request body did not arrive within {self._seconds:.0f} seconds."
                 ) from None
             raise
         finally:
@@ -170,7 +161,7 @@ class BodyReader:
             self._late.discard(task)
 
     def _sweep(self, loop: asyncio.AbstractEventLoop) -> None:
-        """Interrupt the reads that have taken too long; they stand first, in the order in which they began."""
+        """Cancel the reads that have timed out."""
         began_before = loop.time() - self._seconds
         late = [task for task, began in self._reading.items() if began <= began_before]
         for task in late:
@@ -183,11 +174,10 @@ class BodyReader:
 
 
 async def send_answer(answer: Answer, intake: Intake, send: Send) -> None:
-    """Send an answer, and end the connection if the request's body is still under way.
+    """Send a response, and close the connection if the request body has not been fully read.
 
-    What is left of such a body must be neither kept nor read for ever; but closing a connection that has unread data
-    resets it, and the client could lose the answer. So the answer goes out whole, the client gets a moment to notice
-    it and stop, and then the connection is closed.
+    Closing a socket with unread data resets it, and the client could lose the response. The rest of the body is
+    therefore discarded for a moment before closing.
     """
     headers = [
         (b"content-type", answer.media_type),

@@ -1,7 +1,6 @@
-"""JSON as it comes in: the content types that count as JSON, and the faults of a text that is none.
+"""Validate JSON content types and decode JSON request bodies.
 
-Owns what is the same for events and for calls. Invariant: what passes is UTF-8 without a byte order mark, and JSON by
-RFC 8259; nothing that is not raises anything but `Refused`.
+A body must be RFC 8259 JSON in UTF-8 without a byte order mark. Anything else raises `Refused`.
 """
 
 from __future__ import annotations
@@ -19,15 +18,15 @@ T = TypeVar("T")
 
 LONGEST_CONTENT_TYPE = 255
 
-_TOKEN = r"[!#$%&'*+.^_`|~0-9A-Za-z-]+"  # noqa: S105 - the name that RFC 9110 gives to it
+_TOKEN = r"[!#$%&'*+.^_`|~0-9A-Za-z-]+"  # noqa: S105 - RFC 9110's term, not a secret
 _PARAMETER = rf"({_TOKEN})=({_TOKEN}|\"(?:[\t !#-\[\]-~]|\\[\t -~])*\")"
-# each white space can be matched in one place only, else a few blanks take the expression seconds to refuse
+# Each whitespace character can match in only one way, which prevents catastrophic backtracking.
 _MEDIA_TYPE = re.compile(rf"({_TOKEN})/({_TOKEN})[ \t]*((?:;[ \t]*(?:{_PARAMETER}[ \t]*)?)*)")
 _PARAMETERS = re.compile(_PARAMETER)
 _BYTE_ORDER_MARK = b"\xef\xbb\xbf"
 
-# The halves of surrogate pairs that stand alone, in a text without escaped backslashes: a first one without a second
-# behind it, or a second one without a first before it. The search looks for what both begin with.
+# Match a high surrogate without a following low one, or a low surrogate without a preceding high one. The text must not
+# contain escaped backslashes. Their common prefix comes first to speed up the search.
 _FIRST = rb"[89abAB][0-9a-fA-F]{2}"
 _SECOND = rb"[c-fC-F]"
 _HALF = re.compile(
@@ -37,26 +36,26 @@ _HALF = re.compile(
 
 @lru_cache(maxsize=256)
 def content_type_fault(value: bytes) -> str | None:
-    """What to do about a `Content-Type` where JSON in UTF-8 is wanted, None if it says just that.
+    """Return an error message unless the content type is JSON in UTF-8.
 
-    JSON is `application/json` and every `…/…+json`; a charset may be named if it is UTF-8.
+    `application/json` and any `+json` type are accepted.
     """
     if len(value) > LONGEST_CONTENT_TYPE:
-        return f"a Content-Type has at most {LONGEST_CONTENT_TYPE} characters"
+        return f"Content-Type can be at most {LONGEST_CONTENT_TYPE} characters long."
     media = _MEDIA_TYPE.fullmatch(value.decode("latin-1"))
     if media is None:
-        return "send JSON, with Content-Type: application/json"
+        return "Send JSON with Content-Type: application/json."
     kind, subtype = media[1].lower(), media[2].lower()
     if not subtype.endswith("+json") and (kind, subtype) != ("application", "json"):
-        return "send JSON, with Content-Type: application/json"
+        return "Send JSON with Content-Type: application/json."
     for name, text in _PARAMETERS.findall(media[3]):
         if name.lower() == "charset" and text.strip('"').lower() not in ("utf-8", "utf8"):
-            return "send JSON in UTF-8: leave the charset out, or name utf-8"
+            return "JSON must be encoded as UTF-8. Omit the charset or set it to utf-8."
     return None
 
 
 def decode_json(decode: Callable[[bytes], T], body: bytes) -> T:
-    """The body as a decoder of msgspec reads it. Raises `Refused` (`malformed`), and `ValidationError` of a decoder."""
+    """Decode the body with a msgspec decoder. Raises `Refused` (`malformed`) or `msgspec.ValidationError`."""
     check_utf8(body)
     try:
         return decode(body)
@@ -64,28 +63,30 @@ def decode_json(decode: Callable[[bytes], T], body: bytes) -> T:
         raise
     except msgspec.DecodeError as fault:
         reason = str(fault).removeprefix("JSON is malformed: ")
-        raise refuse(ErrorCode.MALFORMED, f"the body is no JSON: {reason}") from None
+        raise refuse(ErrorCode.MALFORMED, f"The body is not valid JSON: {reason}.") from None
     except RecursionError:
-        raise refuse(ErrorCode.MALFORMED, "the body's JSON is nested too deeply") from None
+        raise refuse(ErrorCode.MALFORMED, "The JSON body is nested too deeply.") from None
 
 
 def check_utf8(body: bytes) -> None:
-    """Raises `Refused` (`malformed`) unless the bytes are UTF-8 text; decoders do not look at strings they skip."""
+    """Raise `Refused` (`malformed`) unless the body is UTF-8. Decoders do not check the strings that they skip."""
     if body.isascii():
         return
     if body.startswith(_BYTE_ORDER_MARK):
-        raise refuse(ErrorCode.MALFORMED, "leave out the byte order mark: JSON begins with its first character")
+        raise refuse(
+            ErrorCode.MALFORMED, "The body starts with a byte order mark, which JSON does not allow. Remove it."
+        )
     try:
         body.decode()
     except UnicodeDecodeError as fault:
-        raise refuse(ErrorCode.MALFORMED, f"the body is not UTF-8: see byte {fault.start}") from None
+        raise refuse(ErrorCode.MALFORMED, f"The body is not valid UTF-8 at byte {fault.start}.") from None
 
 
 def without_halves(text: bytes) -> bytes:
-    """The JSON text with U+FFFF, escaped, for each half of a surrogate pair that lacks its other half.
+    """Replace each escaped lone surrogate with an escaped U+FFFF, keeping the length the same.
 
-    It has as many bytes. Escaped backslashes are out of the way meanwhile, so that each one left begins an escape; what
-    takes their place stands in no JSON.
+    Escaped backslashes are temporarily replaced with NUL bytes, which valid JSON never contains, so that every
+    remaining backslash starts an escape.
     """
     if b"\0" in text:
         return text
@@ -94,10 +95,10 @@ def without_halves(text: bytes) -> bytes:
 
 
 def lenient(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:
-    """A decoder of msgspec made to read what RFC 8259 (8.2) leaves to the reader: halves of surrogate pairs.
+    """Wrap a msgspec decoder to accept lone surrogates, which RFC 8259 (section 8.2) permits.
 
-    Its judgement of all the rest is the same with another character in their place. That is one of which no name,
-    type or attribute may have any, and takes as many bytes, so whatever is read stands where it stood.
+    After a failure, it retries with the surrogates replaced. The substitute has the same length, so offsets do not
+    change, and it is invalid in any key, type or attribute.
     """
 
     def decoding(text: bytes) -> T:
@@ -115,7 +116,7 @@ def lenient(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:
 
 
 def text_of(value: msgspec.Raw) -> str | None:
-    """The string that stands there, None if it is another value or none at all."""
+    """Return the value if it is a JSON string, or None if it is absent or of another type."""
     try:
         return _text(bytes(value)) if value else None
     except msgspec.ValidationError:

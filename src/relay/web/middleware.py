@@ -1,7 +1,6 @@
-"""What stands around every HTTP application: which one gets a request, and what a client sees of a bug.
+"""ASGI middleware for routing by path and for handling errors.
 
-Owns the dispatch between applications by path and the last line of defence. Invariant: an exception that nobody
-expected is written to the log and answered as `internal`, with nothing of it in the answer.
+An unexpected exception is logged and returned as `internal`, without any of its details.
 """
 
 from __future__ import annotations
@@ -18,11 +17,11 @@ from relay.web.problems import ErrorCode, Problem, Refused
 
 logger = logging.getLogger(__name__)
 
-BUG = Problem(ErrorCode.INTERNAL, "the request met a fault of Relay's own, which is written to its log")
+BUG = Problem(ErrorCode.INTERNAL, "An internal error occurred. See Relay's log for details.")
 
 
 def by_path(exact: Mapping[str, ASGIApp], otherwise: ASGIApp) -> ASGIApp:
-    """One application of several: requests for exactly these paths go to theirs, everything else to `otherwise`."""
+    """Return an app that routes the paths in `exact` to their apps, and all others to `fallback`."""
 
     async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
         chosen = exact.get(scope["path"], otherwise) if scope["type"] == "http" else otherwise
@@ -32,9 +31,9 @@ def by_path(exact: Mapping[str, ASGIApp], otherwise: ASGIApp) -> ASGIApp:
 
 
 def beneath(prefix: str, inside: ASGIApp, otherwise: ASGIApp) -> ASGIApp:
-    """One application of two: requests for the path and what lies beneath it go `inside`, everything else elsewhere.
+    """Return an app that routes `prefix` and its subpaths to `mounted`, and all others to `fallback`.
 
-    A person who opens the root in a browser is led to the path.
+    A browser that opens `/` is redirected to the prefix.
     """
 
     async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
@@ -52,10 +51,10 @@ def _is_a_person_at_the_root(scope: Scope) -> bool:
 
 
 class Guard:
-    """Around an application that reads bodies and answers by itself, as frameworks do.
+    """Middleware that converts a framework app's exceptions to problem documents.
 
-    Turns what it raises into problem documents, and sees to the end of connections whose body was not read: the
-    application finds the request's `Intake` in its scope under `INTAKE`.
+    It also closes connections whose body was not read. The app finds the request's `Intake` in its scope under
+    `REQUEST_BODY`.
     """
 
     INTAKE = "relay.intake"
@@ -64,7 +63,6 @@ class Guard:
         self._app = app
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Serve one request; other kinds of scope pass through."""
         if scope["type"] != "http":
             await self._app(scope, receive, send)
             return
@@ -85,7 +83,7 @@ class Guard:
 
 
 class _Closing:
-    """Lets an application's answer through, and closes the connection behind it if the body has not ended."""
+    """A `send` wrapper that closes the connection after the response if the request body is unread."""
 
     __slots__ = ("_intake", "_send", "_unread", "started")
 
@@ -96,7 +94,6 @@ class _Closing:
         self.started = False
 
     async def send(self, message: Message) -> None:
-        """One message of the application's answer."""
         if message["type"] == "http.response.start":
             self.started = True
             self._unread = not self._intake.ended

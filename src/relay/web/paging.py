@@ -1,8 +1,7 @@
-"""Pages of a list: how many items, and where the next page begins.
+"""Keyset pagination with opaque cursors.
 
-Owns the form of cursors and the bounds of a page. A cursor holds the place of the last item shown, so a page costs the
-same wherever it begins, and rows that come or go between two pages make none appear twice. Invariant: a cursor is good
-for the list that gave it, asked for the same things, and for no other.
+A cursor holds the position of the last item returned. Every page therefore costs the same, and concurrent inserts and
+deletes never repeat an item. A cursor is valid only for the list and filters that produced it.
 """
 
 from __future__ import annotations
@@ -33,14 +32,14 @@ _CURSOR_CHARACTERS = 256
 
 @dataclass(frozen=True, slots=True)
 class Places(Generic[P]):
-    """How a place becomes bytes and comes back; `read` raises `ValueError` for bytes that are none."""
+    """Functions that convert a position to bytes and back. `read` raises `ValueError` for invalid bytes."""
 
     write: Callable[[P], bytes]
     read: Callable[[bytes], P]
 
 
 BY_ID: Places[UUID] = Places(lambda place: place.bytes, lambda raw: UUID(bytes=raw))
-"""The places of a list that is in the order of its items' ids."""
+"""The codec for lists ordered by id."""
 
 M = TypeVar("M", bound=tuple[datetime, UUID])
 
@@ -49,7 +48,7 @@ _MICROSECOND = timedelta(microseconds=1)
 
 
 def by_instant(make: Callable[[datetime, UUID], M]) -> Places[M]:
-    """The places of a list in the order of an instant and an id; each comes back to the microsecond."""
+    """Return the codec for lists ordered by a timestamp, with microsecond precision, and then an id."""
 
     def write(place: M) -> bytes:
         since_epoch: int = (place[0] - ids.EPOCH) // _MICROSECOND
@@ -59,7 +58,7 @@ def by_instant(make: Callable[[datetime, UUID], M]) -> Places[M]:
         try:
             at = ids.EPOCH + timedelta(microseconds=int.from_bytes(raw[:_INSTANT_BYTES], "big", signed=True))
         except OverflowError:
-            raise ValueError("no such instant") from None
+            raise ValueError("timestamp out of range") from None
         return make(at, UUID(bytes=raw[_INSTANT_BYTES:]))
 
     return Places(write, read)
@@ -67,18 +66,18 @@ def by_instant(make: Callable[[datetime, UUID], M]) -> Places[M]:
 
 @dataclass(frozen=True, slots=True)
 class Listing(Generic[P]):
-    """A list as it was asked for: its name, and whatever selects its items."""
+    """Pagination for one named list with specific filter values."""
 
     name: str
     places: Places[P]
     filter: Sequence[str | None] = ()
 
     def write_cursor(self, place: P) -> str:
-        """The cursor for what comes after the place."""
+        """Return the cursor for the items after `position`."""
         return _text(self._bound() + self.places.write(place))
 
     def read_cursor(self, text: str) -> P:
-        """The place that `write_cursor` wrote down. Raises `Refused` (`bad_cursor`) for anything else."""
+        """Return the position in a cursor from `write_cursor`. Otherwise raise `Refused` (`bad_cursor`)."""
         try:
             raw = urlsafe_b64decode(text[:_CURSOR_CHARACTERS].encode("ascii") + b"=" * (-len(text) % 4))
             bound = self._bound()
@@ -86,10 +85,13 @@ class Listing(Generic[P]):
                 return self.places.read(raw[len(bound) :])
         except ValueError:
             pass
-        raise refuse(ErrorCode.BAD_CURSOR, "the cursor is not from this list with this filter; start again without one")
+        raise refuse(
+            ErrorCode.BAD_CURSOR,
+            "The cursor is not valid for this list and these filters. Start again without a cursor.",
+        )
 
     def page(self, rows: Sequence[T], limit: int, place_of: Callable[[T], P]) -> tuple[Sequence[T], str | None]:
-        """The page and the next one's cursor, from up to `limit` + 1 rows: the one too many tells of more."""
+        """Return the page and the next cursor. Pass up to `limit` + 1 rows: the extra row shows that more exist."""
         shown = rows[:limit]
         return shown, self.write_cursor(place_of(shown[-1])) if len(rows) > limit else None
 

@@ -1,8 +1,7 @@
-"""What can be wrong with a request, as RFC 9457 problem documents with a stable `code`.
+"""Error codes and their RFC 9457 problem documents.
 
-Owns the one table of error codes: each with its status, its title and what it means. Who finds which fault is the
-routes' business. Invariant: a code keeps its meaning and its status for ever; a document says nothing about the inside
-of the system, and nothing that a client sent stands in it unless it is escaped.
+A code's meaning and status never change. A document reveals no internals, and includes client input only in escaped
+form.
 """
 
 from __future__ import annotations
@@ -21,14 +20,14 @@ from relay.web.responses import Answer, Headers
 MEDIA_TYPE = b"application/problem+json"
 
 MOST_FAULTS = 50
-"""How many faults of one body are told at once: an answer must not grow with what a client makes up."""
+"""Maximum field errors in one response, so that a client cannot make it arbitrarily large."""
 
 RETRY_AFTER_SECONDS = 1
-"""What every 503 asks a client to wait; whatever lies behind it is either over by then or worth asking again."""
+"""The `Retry-After` value of every 503 response."""
 
 
 class ErrorCode(StrEnum):
-    """The stable name of a fault, for programs."""
+    """A stable, machine-readable error code."""
 
     MALFORMED = "malformed"
     TYPE_MISSING = "type_missing"
@@ -64,8 +63,9 @@ class ErrorCode(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class ErrorKind:
-    """A row of the table. `counted_as` is the label under which a refused event counts, or one that could not be taken;
-    None where it is neither.
+    """An error code's status, title and documentation.
+
+    `counted_as` is the metric label for an event that is rejected or fails with this code, if any.
     """
 
     status: int
@@ -78,125 +78,144 @@ _R, _F = RejectReason, FailureReason
 
 ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.MALFORMED: ErrorKind(
-        400, "Malformed request", "A header or the body cannot be read; `detail` says which and why.", _R.MALFORMED
+        400, "Malformed request", "A header or the body could not be parsed. See `detail` for the reason.", _R.MALFORMED
     ),
     ErrorCode.TYPE_MISSING: ErrorKind(
         400,
         "Event type missing",
-        "The event has no type: neither a top-level string `type` nor the header `Relay-Event-Type`.",
+        "The event has neither a top-level string `type` nor a `Relay-Event-Type` header.",
         _R.MALFORMED,
     ),
     ErrorCode.BAD_CURSOR: ErrorKind(
-        400, "Bad cursor", "`cursor` is not a `next_cursor` of this list. Start again without one."
+        400, "Invalid cursor", "`cursor` is not a `next_cursor` from this list. Start again without a cursor."
     ),
     ErrorCode.BAD_FILTER: ErrorKind(
         400,
-        "Bad filter",
-        "A filter or its value is not known here, in the query or in the body; `detail` names the valid ones.",
+        "Invalid filter",
+        "A filter in the query or body has an unknown name or value. `detail` lists the valid ones.",
     ),
     ErrorCode.RELAY_LOOP: ErrorKind(
         400,
         "Relay loop",
-        "The event went through more than eight Relays: some endpoint leads back here.",
+        "The event passed through more than eight Relay instances. An endpoint probably points back to Relay.",
         _R.LOOP,
     ),
-    ErrorCode.CREDENTIAL_MISSING: ErrorKind(401, "Credential missing", "The call needs a credential.", _R.CREDENTIAL),
+    ErrorCode.CREDENTIAL_MISSING: ErrorKind(
+        401, "Credential missing", "The request requires authentication.", _R.CREDENTIAL
+    ),
     ErrorCode.CREDENTIAL_INVALID: ErrorKind(
         401, "Credential invalid", "The credential is unknown, revoked or expired.", _R.CREDENTIAL
     ),
     ErrorCode.SIGNATURE_INVALID: ErrorKind(
-        401, "Signature invalid", "The request's signature or its timestamp does not hold.", _R.SIGNATURE
+        401, "Signature invalid", "The request's signature or timestamp is invalid.", _R.SIGNATURE
     ),
-    ErrorCode.SCOPE_MISSING: ErrorKind(403, "Scope missing", "The credential is not for this call.", _R.SCOPE),
-    ErrorCode.NOT_FOUND: ErrorKind(404, "Not found", "There is no such path, or nothing of that id."),
+    ErrorCode.SCOPE_MISSING: ErrorKind(
+        403, "Scope missing", "The credential does not have permission for this request.", _R.SCOPE
+    ),
+    ErrorCode.NOT_FOUND: ErrorKind(404, "Not found", "The path or resource does not exist."),
     ErrorCode.METHOD_NOT_ALLOWED: ErrorKind(
-        405, "Method not allowed", "The path exists, but not for this method; the header `Allow` names the others."
+        405,
+        "Method not allowed",
+        "The path does not support this method. The `Allow` header lists the supported methods.",
     ),
     ErrorCode.BODY_TIMEOUT: ErrorKind(
-        408, "Body timeout", "The body did not arrive in time. Nothing was stored; send it again.", _R.MALFORMED
+        408,
+        "Body timeout",
+        "The body did not arrive in time. Nothing was stored. Send the request again.",
+        _R.MALFORMED,
     ),
     ErrorCode.IDEMPOTENCY_KEY_REUSED: ErrorKind(
         409,
         "Idempotency key reused",
-        "An earlier request with this `Idempotency-Key` had another type, path or body. Nothing was stored.",
+        "This `Idempotency-Key` was already used with a different type, path or body. Nothing was stored.",
         _R.IDEMPOTENCY,
     ),
     ErrorCode.NOT_REDRIVABLE: ErrorKind(
         409,
-        "Not redrivable",
-        "The delivery is being sent right now, its endpoint was removed, or the consumer does not subscribe to an "
-        "event that had no route; `detail` says which.",
+        "Cannot re-drive",
+        (
+            "The delivery is in flight, its endpoint was removed, or the endpoint does not subscribe to the "
+            "unrouted event. See `detail` for the reason."
+        ),
     ),
     ErrorCode.SCHEMA_EXISTS: ErrorKind(
         409,
         "Schema exists",
-        "The version of that schema was written before, with other bytes. A version never changes; put a new one.",
+        ("This schema version already exists with different content. Versions are immutable, so create a new one."),
     ),
     ErrorCode.FIRST_KEY: ErrorKind(
         409,
-        "First key",
-        "Nobody has a credential yet, and the first has to be a key with the scope `admin` or `operator`.",
+        "Admin key required",
+        "No credential exists yet. The first one must be an API key with the `admin` or `operator` scope.",
     ),
     ErrorCode.LAST_KEY: ErrorKind(
-        409, "Last key", "Without that key nobody could make another one for its tenant: make the other one first."
+        409, "Last admin key", "This is the last key that can create keys for its tenant. Create a replacement first."
     ),
     ErrorCode.TENANT_IN_USE: ErrorKind(
-        409, "Tenant in use", "The tenant still has endpoints, sources or keys: remove those first."
+        409, "Tenant in use", "The tenant still has endpoints, sources or keys. Remove them first."
     ),
     ErrorCode.PRECONDITION_FAILED: ErrorKind(
         412,
         "Precondition failed",
-        "`If-Match` does not name the `ETag` that the endpoint has now. Nothing was changed; read it again.",
+        ("`If-Match` does not match the endpoint's current `ETag`. Nothing was changed. Fetch the endpoint again."),
     ),
     ErrorCode.PAYLOAD_TOO_LARGE: ErrorKind(
         413,
         "Payload too large",
-        "The body, or a payload in it, passes the limit that `limit_bytes` or `limit_events` names.",
+        "The body, or a payload in it, exceeds the limit in `limit_bytes` or `limit_events`.",
         _R.SIZE,
     ),
     ErrorCode.CONTENT_TYPE: ErrorKind(
-        415, "Unsupported content type", "The body's media type, charset or coding is not taken here.", _R.CONTENT_TYPE
+        415,
+        "Unsupported content type",
+        "The body's media type, charset or content encoding is not supported.",
+        _R.CONTENT_TYPE,
     ),
     ErrorCode.SCHEMA_VIOLATION: ErrorKind(
-        422, "Schema violation", "The payload does not fit its type's schema; `errors` has JSON Pointers.", _R.SCHEMA
+        422,
+        "Schema violation",
+        "The payload does not match the schema for its type. `errors` has a JSON Pointer for each error.",
+        _R.SCHEMA,
     ),
     ErrorCode.URL_REFUSED: ErrorKind(
         422,
-        "Url refused",
-        "Relay does not send to that url; `reason` is a word for programs, `detail` says what to do.",
+        "URL not allowed",
+        "Relay does not send to this URL. `reason` is a machine-readable code, and `detail` says how to fix it.",
     ),
     ErrorCode.INVALID: ErrorKind(
-        422, "Invalid", "The body is JSON but not what the call takes; `errors` has a JSON Pointer for each fault."
+        422, "Invalid", "The body is valid JSON but has invalid fields. `errors` has a JSON Pointer for each error."
     ),
     ErrorCode.UNSTORABLE: ErrorKind(
-        422, "Unstorable", "The database cannot hold what is in the event. Nothing was stored.", _R.MALFORMED
+        422, "Unstorable", "The event contains data that the database cannot store. Nothing was stored.", _R.MALFORMED
     ),
-    ErrorCode.INTERNAL: ErrorKind(500, "Internal error", "A fault of Relay's own, written to its log.", _F.INTERNAL),
+    ErrorCode.INTERNAL: ErrorKind(
+        500, "Internal error", "An unexpected error occurred. Relay's log has the details.", _F.INTERNAL
+    ),
     ErrorCode.JOURNAL_QUORUM: ErrorKind(
         503,
-        "Journal quorum missing",
-        "Not enough copies of the journal confirmed the event in time. Try again.",
+        "Journal quorum unavailable",
+        "Too few replicas confirmed the event in time. Try again.",
         _F.JOURNAL_QUORUM,
     ),
     ErrorCode.DATABASE_UNAVAILABLE: ErrorKind(
         503,
         "Database unavailable",
-        "The database did not answer. Try again, with the same `Idempotency-Key`.",
+        "The database did not respond. Try again with the same `Idempotency-Key`.",
         _F.DATABASE_UNAVAILABLE,
     ),
     ErrorCode.OVERLOADED: ErrorKind(
-        503, "Overloaded", "Too much is being read, or waits here. Nothing was stored; try again.", _F.OVERLOADED
+        503, "Overloaded", "Too many requests are in progress. Nothing was stored. Try again.", _F.OVERLOADED
     ),
     ErrorCode.DRAINING: ErrorKind(
-        503, "Draining", "This gateway is stopping. Nothing was stored; try again.", _F.DRAINING
+        503, "Draining", "This gateway is shutting down. Nothing was stored. Try again.", _F.DRAINING
     ),
 }
-"""Every code, in the order of the documentation."""
+"""Every error code, in documentation order."""
 
 
 @dataclass(frozen=True, slots=True)
 class FieldFault:
-    """What is wrong with one part of a JSON body: where (RFC 6901 pointer, empty for the whole), and what to do."""
+    """An error in one part of a JSON body. `pointer` is an RFC 6901 JSON Pointer, empty for the whole body."""
 
     pointer: str
     detail: str
@@ -204,7 +223,7 @@ class FieldFault:
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """One thing that went wrong. `extra` are further members of the document, `headers` further headers."""
+    """An error to return to the client. `extra` adds fields to the document, and `headers` adds response headers."""
 
     code: ErrorCode
     detail: str
@@ -213,11 +232,10 @@ class Problem:
 
     @property
     def kind(self) -> ErrorKind:
-        """The code's row of the table."""
         return ERRORS[self.code]
 
     def document(self) -> dict[str, object]:
-        """The members of the document."""
+        """Return the problem document's fields."""
         kind = self.kind
         return {
             "type": f"/docs#{self.code}",
@@ -229,7 +247,6 @@ class Problem:
         }
 
     def answer(self) -> Answer:
-        """The problem as a response."""
         headers = self.headers
         if self.code in _CHALLENGES:
             headers = (*headers, (b"www-authenticate", self._challenge()))
@@ -238,7 +255,7 @@ class Problem:
         return Answer(self.kind.status, MEDIA_TYPE, msgspec.json.encode(self.document()), headers)
 
     def _challenge(self) -> bytes:
-        """What RFC 6750 (3) has said to a client whose credential is not there, no good, or for less."""
+        """Return the `WWW-Authenticate` value (RFC 6750, section 3)."""
         error = _CHALLENGES[self.code]
         scope = f', scope="{self.extra["scope"]}"' if "scope" in self.extra else ""
         return f'Bearer realm="relay"{error}{scope}'.encode()
@@ -253,7 +270,7 @@ _CHALLENGES = {
 
 
 class Refused(Exception):
-    """A request is answered with this problem. Raised where the fault is found, turned into an answer at the edge."""
+    """An exception that ends a request with the given problem."""
 
     def __init__(self, problem: Problem) -> None:
         super().__init__(f"{problem.code}: {problem.detail}")
@@ -261,12 +278,12 @@ class Refused(Exception):
 
 
 def refuse(code: ErrorCode, detail: str, **extra: object) -> Refused:
-    """The exception for a problem with these members."""
+    """Return the exception for a problem with these fields."""
     return Refused(Problem(code, detail, extra))
 
 
 def invalid(faults: Iterable[FieldFault]) -> Refused:
-    """The exception for a body with these faults (at least one)."""
+    """Return the exception for a body with one or more field errors."""
     listed = [{"pointer": fault.pointer, "detail": fault.detail} for fault in islice(faults, MOST_FAULTS)]
     first = listed[0]
     where = f"{first['pointer']}: " if first["pointer"] else ""
@@ -275,11 +292,11 @@ def invalid(faults: Iterable[FieldFault]) -> Refused:
 
 
 def pointer(*parts: str | int) -> str:
-    """A JSON Pointer (RFC 6901) to the member or item at this path."""
+    """Return the RFC 6901 JSON Pointer for a path."""
     return "".join(f"/{str(part).replace('~', '~0').replace('/', '~1')}" for part in parts)
 
 
 def reference() -> str:
-    """The table as Markdown, for the documentation."""
+    """Return the error table as Markdown, for the documentation."""
     rows = [f"| `{code}` | {kind.status} | {kind.title} | {kind.meaning} |" for code, kind in ERRORS.items()]
     return "\n".join(["| code | status | title | meaning |", "|---|---|---|---|", *rows, ""])

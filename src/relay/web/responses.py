@@ -1,7 +1,4 @@
-"""An answer as a value.
-
-Owns the shape; how it leaves is the exchange's. Invariant: an answer is complete before its first byte is sent.
-"""
+"""An HTTP response as a plain value."""
 
 from __future__ import annotations
 
@@ -13,9 +10,9 @@ JSON = b"application/json"
 
 
 class Answer(NamedTuple):
-    """A whole response; `headers` come on top of `Content-Type` and `Content-Length`.
+    """A complete response. `headers` are sent in addition to `Content-Type` and `Content-Length`.
 
-    A tuple, since one is made per event.
+    It is a tuple because one is created per event.
     """
 
     status: int

@@ -1,8 +1,4 @@
-"""Instants as text: RFC 3339 in UTC with milliseconds.
-
-Owns the one form in which every answer writes a time. Invariant: equal instants have equal texts, and texts sort by
-time.
-"""
+"""Format timestamps for responses: RFC 3339 in UTC with milliseconds. The strings sort chronologically."""
 
 from __future__ import annotations
 
@@ -12,12 +8,11 @@ _UTC_OFFSET = len("+00:00")
 
 
 def write(instant: datetime) -> str:
-    """`2026-01-31T09:05:00.120Z`; what is finer than a millisecond is cut off. The instant must have a zone."""
+    """Format a timezone-aware time as `2026-01-31T09:05:00.120Z`, truncated to milliseconds."""
     if instant.tzinfo is not UTC:
         instant = instant.astimezone(UTC)
     return instant.isoformat(timespec="milliseconds")[:-_UTC_OFFSET] + "Z"
 
 
 def write_optional(instant: datetime | None) -> str | None:
-    """The same for an instant that may not have come."""
     return None if instant is None else write(instant)

@@ -1,8 +1,7 @@
-"""What a request proves about its sender: the look at its headers, at its body where it is signed, and the judgement.
+"""Authenticate a request from its headers, client certificate and signature.
 
-Owns the headers in which credentials come. Whether the caller may do what it asks for is the rooms' question.
-Invariant: a signature is checked over the body's exact bytes as they came in, in the same way whether its source exists
-or not.
+Authorization is up to each route. A signature is verified over the exact bytes of the body, and takes the same time
+whether or not its source exists.
 """
 
 from __future__ import annotations
@@ -30,28 +29,28 @@ SIGNATURE = b"relay-signature"
 TENANT = b"relay-tenant"
 
 HEADERS = frozenset({AUTHORIZATION, SOURCE, TIMESTAMP, SIGNATURE, TENANT, CLIENT_CERT, *origin.HEADERS})
-"""Every header that is looked at here, in lower case."""
+"""The lowercase names of all headers that authentication reads."""
 
 Signers = Callable[[UUID], Signer | None]
-"""What signs with the secret of that id, None if it is not in force."""
+"""A function that returns the signer for a secret id, or None if the secret is not active."""
 
 ReadBody = Callable[[], Awaitable[bytes]]
 
 _NOBODY = prepare(SignatureProfile.RELAY, (Secret("whsec_" + "A" * 43 + "="),))
-"""What signatures in the name of nobody are compared with, so that they take as long as others."""
+"""Used in place of a missing secret, so that verification takes the same time."""
 
 _NOBODYS = UUID(int=0)
-"""The id of no secret."""
 
-_MTLS_ALONE = "; a source with mtls alone is known by its certificate, and needs no Relay-Source"
+_MTLS_ALONE = ". A source that uses only mtls is identified by its certificate and does not need Relay-Source"
 
 _MOST_SECRETS = 2
-"""A rotation keeps two, never three."""
+"""A source has at most two secrets, during a rotation."""
 
 
 class Proven(NamedTuple):
-    """A request whose caller is known. `body` is what was read for its signature, None where there was none to check;
-    `digest` is what requests that are signed alike have in common with it.
+    """An authenticated request.
+
+    `body` is set if it was read to verify a signature. `digest` identifies the signed content, for replay protection.
     """
 
     caller: Caller
@@ -60,7 +59,7 @@ class Proven(NamedTuple):
 
 
 class Prover:
-    """Finds the callers of one process's requests."""
+    """The authenticator of one process's requests."""
 
     def __init__(self, *, register: Register, signers: Signers, ambient: Ambient) -> None:
         self.register = register
@@ -68,29 +67,30 @@ class Prover:
         self._ambient = ambient
 
     async def prove(self, peer: Peer | None, headers: Mapping[bytes, bytes], read_body: ReadBody) -> Proven:
-        """Whose a request with these headers is, by credentials that may be a moment old: whoever changes something by
-        them has them compared. Raises `Refused` by the newest ones only, and for a body's faults.
+        """Authenticate a request against cached credentials, which may be slightly out of date.
 
-        `peer` is who sent it, where that tells anything. The body is read only if a signature has to be checked.
+        Before writing anything, the caller must check that the credentials' version is current. The body is read only
+        to verify a signature. Raises `Refused` if the latest credentials reject the request or the body cannot be read.
         """
         bearer = read_bearer(headers.get(AUTHORIZATION))
         subjects = () if peer is None else self._subjects(peer, headers)
         if bearer is not None and not subjects and SOURCE not in headers and TENANT not in headers:
-            # the way of most events; with a certificate, what was found for the bearer alone would leave that out
+            # The fast path for most events. It is skipped with a certificate, which the cache does not consider.
             known = self.register.by_key(bearer)
             if known is not None:
                 return Proven(known)
         return await self._prove(await self.register.known(), Proofs(bearer, None, subjects), headers, read_body)
 
     async def prove_anew(self, peer: Peer | None, headers: Mapping[bytes, bytes], read_body: ReadBody) -> Proven:
-        """The same by the credentials that are in force now. Raises `Refused`."""
+        """Authenticate a request against the latest credentials. Raises `Refused`."""
         bearer = read_bearer(headers.get(AUTHORIZATION))
         subjects = () if peer is None else self._subjects(peer, headers)
         return await self._prove(await self.register.newest(), Proofs(bearer, None, subjects), headers, read_body)
 
     async def prove_again(self, secret_sha256: bytes | None, tenant: str | None) -> Caller:
-        """Whose the bearer secret of that digest is by the credentials that are in force now, in the tenant that is
-        named, its own without one; anonymous without a secret, where that is still taken. Raises `Refused`.
+        """Authenticate a bearer secret's digest against the latest credentials. Raises `Refused`.
+
+        `tenant` defaults to the credential's own. Without a digest, the caller is anonymous if that is still allowed.
         """
         credentials = await self.register.newest()
         judged = self._judge(credentials, Proofs(secret_sha256), tenant, None, b"")
@@ -106,7 +106,7 @@ class Prover:
     ) -> Proven:
         signed, body = None, None
         if credentials.is_empty and (proofs != NOTHING or SOURCE in headers):
-            # whoever brings a credential may have been given it since
+            # The request's credential may have been created after the cache was loaded.
             credentials = await self.register.newest()
         if SOURCE in headers and not credentials.is_empty:
             signed = self._read_signature(headers, has_certificate=bool(proofs.subjects))
@@ -130,12 +130,12 @@ class Prover:
             return read_signature(source, timestamp, signature, self._ambient.now().timestamp())
         except InvalidSignature as fault:
             alone = _MTLS_ALONE if has_certificate and SIGNATURE not in headers else ""
-            raise refuse(ErrorCode.SIGNATURE_INVALID, f"{fault}{alone}") from None
+            raise refuse(ErrorCode.SIGNATURE_INVALID, f"Invalid signature: {fault}{alone}.") from None
 
     def _judge(
         self, credentials: Credentials, proofs: Proofs, tenant: str | None, signed: Signed | None, body: bytes
     ) -> Caller | Problem:
-        """Whose a request is by these credentials, in the tenant that it names."""
+        """Identify the caller from these credentials, acting in the requested tenant."""
         if signed is not None:
             secret_id = self._signing_secret(credentials.source(signed.source), signed, body)
             if secret_id is None:
@@ -145,14 +145,14 @@ class Prover:
         return judged if isinstance(judged, Problem) else in_tenant(judged, credentials, tenant)
 
     def _signing_secret(self, source: Source | None, signed: Signed, body: bytes) -> UUID | None:
-        """With which of the source's secrets the body was signed.
+        """Return the id of the secret that signed the body, or None.
 
-        Two are tried, whether the source has two, one, or is not there: none of that can be told by the time it takes.
+        A failure always tries two secrets, so timing does not reveal whether the source exists or how many it has.
         """
         secrets = () if source is None or Proof.HMAC not in source.auth else source.secrets
         ids = [secret.secret_id or _NOBODYS for secret in secrets]
         for secret_id in (*ids, _NOBODYS, _NOBODYS)[:_MOST_SECRETS]:
-            # asked for nobody's as well: a look of a microsecond or two is one that takes time
+            # Look up the dummy id too, because even a lookup of a microsecond is measurable.
             signer = self._signers(secret_id)
             if signed.holds(signer or _NOBODY, body) and signer is not None:
                 return secret_id

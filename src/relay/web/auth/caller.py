@@ -1,8 +1,7 @@
-"""Who calls: what the HTTP rooms know of whoever made a request.
+"""The authenticated caller and the cache of credentials.
 
-Owns the one shape of that knowledge, the credentials that this process identifies by, and how the judgement of a
-request's proofs becomes a caller or a refusal. How proofs are read off a request is each room's. Invariants: whatever a
-request reads or changes belongs to its caller's tenant; and nobody is refused by credentials older than the request.
+A request can read and change only its caller's tenant. It is never rejected because of credentials that were loaded
+before it arrived.
 """
 
 from __future__ import annotations
@@ -30,20 +29,19 @@ from relay.store.db.errors import StoreUnavailable
 from relay.web.problems import ErrorCode, Problem, refuse
 
 _BEARER = re.compile(rb"bearer +([A-Za-z0-9._~+/-]+=*)", re.IGNORECASE)
-"""RFC 6750, 2.1."""
+"""RFC 6750, section 2.1."""
 
 Read = Callable[[int | None], Awaitable[Credentials | None]]
-"""The credentials in force, None if they are still those of that version."""
+"""A function that loads the active credentials, or returns None if they are still at the given version."""
 
 
 @dataclass(frozen=True, slots=True)
 class Caller:
-    """Whoever made a request: the source and the tenant that it belongs to, and what it may do there.
+    """The identity and permissions of a request.
 
-    `actor` names the credential in words, for records of who changed what: `key:<name>`, `source:<name>` or
-    `anonymous`. `scopes` are those that the credential holds, with all that they include. `proofs` are what it was
-    identified by, and `version` is that of the credentials which did it. `home` is the tenant of an operator's
-    credential that is in another one.
+    `actor` names the credential for the audit log: `key:<name>`, `source:<name>` or `anonymous`. `scopes` includes
+    implied scopes. `presented` is what the request authenticated with, and `version` is the version of the credentials
+    that accepted it. `home` is an operator's own tenant while it acts in another.
     """
 
     tenant: str
@@ -56,22 +54,21 @@ class Caller:
 
     @property
     def actors_tenant(self) -> str:
-        """The tenant that the credential is of, wherever the caller is."""
+        """The tenant that owns the credential."""
         return self.home or self.tenant
 
 
 SPOKEN_FOR = "relay.spoken_for"
-"""The key in an ASGI scope of the `Caller` whom a room of this process found itself, and speaks for. Nothing that comes
-over a socket can stand there."""
+"""The ASGI scope key of a `Caller` that this process has already authenticated. Clients cannot set it."""
 
 ANONYMOUS = Caller("acct_default", "anonymous", "anonymous", held({Scope.OPERATOR}))
-"""Everybody, as long as no credential is configured. The first migration writes both names."""
+"""The caller of every request until a credential is configured. The first migration creates its tenant and source."""
 
 
 class Register:
-    """The credentials that this process knows. `monotonic` is its clock, in seconds.
+    """One process's cache of credentials.
 
-    `is_private` says that only this machine can connect, so that without any credential everybody is anonymous.
+    `is_private` means that only this machine can connect. Requests are then anonymous as long as no credential exists.
     """
 
     def __init__(self, read: Read, *, monotonic: Callable[[], float], is_private: bool) -> None:
@@ -83,19 +80,19 @@ class Register:
         self._anonymous = ANONYMOUS
         self._reading = asyncio.Lock()
         self.changing = asyncio.Lock()
-        """For whoever changes credentials: those of one process need not come before each other."""
+        """Held while changing credentials, so that changes from one process do not conflict with each other."""
         self._asked = self._answered = 0
         self._failed: StoreUnavailable | None = None
 
     async def known(self) -> Credentials:
-        """Those known here, read once if there are none yet. Raises `StoreUnavailable`."""
+        """Return the cached credentials, loading them on first use. Raises `StoreUnavailable`."""
         return self._known or await self.newest()
 
     async def newest(self) -> Credentials:
-        """Those in force at this moment or later. Raises `StoreUnavailable`.
+        """Return credentials that are at least as new as this call. Raises `StoreUnavailable`.
 
-        However many ask, one question is under way; who comes meanwhile shares the next one, since the answer that is
-        on its way may be older than what they saw.
+        One query runs at a time. Callers that arrive during a query share the next one, because the current one may
+        have started too early for them.
         """
         self._asked += 1
         mine = self._asked
@@ -104,7 +101,7 @@ class Register:
                 await self._look()
             if self._failed is not None:
                 raise self._failed
-            assert self._known is not None, "a look that did not fail has found some"
+            assert self._known is not None, "a successful refresh sets the credentials"
             return self._known
 
     async def _look(self) -> None:
@@ -121,11 +118,11 @@ class Register:
         self._answered = answers
 
     def by_key(self, bearer: bytes) -> Caller | None:
-        """The caller whom this secret alone was found to prove, as often as it comes."""
+        """Return the cached caller for an API key's digest, if any."""
         return self._by_key.get(bearer)
 
     def judge(self, credentials: Credentials, proofs: Proofs) -> Caller | Problem:
-        """Whose a request is that proves this, by these credentials."""
+        """Return the caller for the presented credentials, or the authentication error."""
         if credentials.is_empty and self._is_private:
             return self._anonymous
         judged = credentials.judge(proofs, self._monotonic())
@@ -133,7 +130,7 @@ class Register:
             case Identity(tenant, source, actor, scopes):
                 caller = Caller(tenant, source, actor, scopes, proofs, credentials.version)
                 bearer = proofs.bearer
-                # a source's own secret may go out of force by itself
+                # Cache only API keys, because a source's secret can expire without a version change.
                 lasts = proofs == Proofs(bearer) and actor.startswith(KEY_ACTOR) and credentials is self._known
                 if bearer is not None and lasts:
                     self._by_key[bearer] = caller
@@ -144,7 +141,7 @@ class Register:
                 assert_never(judged)
 
     def still_holds(self, credentials: Credentials, caller: Caller) -> Problem | None:
-        """Why a caller that was identified by other credentials is refused by these; None if it is not."""
+        """Return why these credentials reject an already authenticated caller, or None if they accept it."""
         judged = self.judge(credentials, caller.proofs)
         if isinstance(judged, Problem):
             return judged
@@ -159,18 +156,23 @@ class Register:
         return None
 
 
-REVOKED = Problem(ErrorCode.CREDENTIAL_INVALID, "the credential is unknown, revoked or expired")
+REVOKED = Problem(ErrorCode.CREDENTIAL_INVALID, "The credential is unknown, revoked or expired.")
 MISSING = Problem(
     ErrorCode.CREDENTIAL_MISSING,
-    "send a key as `Authorization: Bearer <secret>`, sign the request as its source, or show its client certificate",
+    (
+        "Authentication is required. Send an API key as `Authorization: Bearer <secret>`, sign the request, or "
+        "present a client certificate."
+    ),
 )
 FROM_ELSEWHERE = Problem(
     ErrorCode.CREDENTIAL_MISSING,
-    "without keys Relay answers this machine by its own name or address, and no page from elsewhere;"
-    " make a key, and show it",
+    (
+        "Without an API key, Relay accepts browser requests only from its own pages at a local hostname or IP "
+        "address. Create an API key and send it with the request."
+    ),
 )
-ELSEWHERE = Problem(ErrorCode.SCOPE_MISSING, "the credential is not for that tenant")
-UNSIGNED = Problem(ErrorCode.SIGNATURE_INVALID, "the signature is not that of this source over this timestamp and body")
+ELSEWHERE = Problem(ErrorCode.SCOPE_MISSING, "The credential does not have access to that tenant.")
+UNSIGNED = Problem(ErrorCode.SIGNATURE_INVALID, "The signature does not match this source, timestamp and body.")
 
 
 def _refusal(judged: Unproven) -> Problem:
@@ -181,7 +183,7 @@ def _refusal(judged: Unproven) -> Problem:
             return UNSIGNED
         case CredentialFault.MISSING if judged.lacking:
             lacking = " and ".join(sorted(judged.lacking))
-            return Problem(ErrorCode.CREDENTIAL_MISSING, f"this source has to be proved by {lacking} as well")
+            return Problem(ErrorCode.CREDENTIAL_MISSING, f"This source must also authenticate with {lacking}.")
         case CredentialFault.MISSING:
             return MISSING
         case _:
@@ -189,20 +191,23 @@ def _refusal(judged: Unproven) -> Problem:
 
 
 def read_bearer(authorization: bytes | None) -> bytes | None:
-    """The SHA-256 of the bearer secret in the header, None without one. Raises `Refused` (`credential_invalid`).
+    """Return the SHA-256 of the bearer secret, or None. Raises `Refused` (`credential_invalid`).
 
-    Any other scheme is as good as no credential.
+    Other authentication schemes are ignored.
     """
     if authorization is None or authorization[:6].lower() != b"bearer":
         return None
     found = _BEARER.fullmatch(authorization.strip())
     if found is None:
-        raise refuse(ErrorCode.CREDENTIAL_INVALID, "the header is `Authorization: Bearer <secret>`, and comes once")
+        raise refuse(
+            ErrorCode.CREDENTIAL_INVALID,
+            "Send exactly one Authorization header, in the form `Authorization: Bearer <secret>`.",
+        )
     return digest_of(found[1])
 
 
 def in_tenant(caller: Caller, credentials: Credentials, wanted: str | None) -> Caller | Problem:
-    """The caller inside the tenant that it names, its own without one; or why it may not be there."""
+    """Return the caller acting in `tenant` (by default its own), or a problem if it has no access."""
     if wanted is None or wanted == caller.tenant:
         return caller
     if Scope.OPERATOR not in caller.scopes or wanted not in credentials.tenants:
@@ -214,6 +219,6 @@ def in_tenant(caller: Caller, credentials: Credentials, wanted: str | None) -> C
 
 
 def require(caller: Caller, scope: Scope) -> None:
-    """Raises `Refused` (`scope_missing`) unless the caller has the scope."""
+    """Raise `Refused` (`scope_missing`) unless the caller has the scope."""
     if scope not in caller.scopes:
-        raise refuse(ErrorCode.SCOPE_MISSING, f"the credential lacks the scope {scope}", scope=str(scope))
+        raise refuse(ErrorCode.SCOPE_MISSING, f"The credential does not have the {scope} scope.", scope=str(scope))

@@ -1,9 +1,8 @@
-"""Client certificates: what one says of whoever shows it, and the header in which a proxy hands one on.
+"""Parse client certificates from a TLS connection or a proxy's `Client-Cert` header.
 
-Owns their reading. Whether an authority signed one is settled before, in Relay's own handshake or in the proxy's. What
-names count is `domain.certificate`'s, and whose they are the credentials'. Invariants: a header is looked at only on a
-connection from a trusted proxy, and such a connection's own certificate never is; a certificate names nobody outside of
-its time, however old the connection is that showed it.
+The chain has already been verified in Relay's or the proxy's handshake. The header is read only on connections from a
+trusted proxy, and the proxy's own certificate is ignored. The validity period is checked on every request, however old
+the connection is.
 """
 
 from __future__ import annotations
@@ -30,16 +29,16 @@ CLIENT_CERT = b"client-cert"
 """RFC 9440."""
 
 LONGEST_HEADER = 16 * 1024
-"""In bytes; a certificate has one or two kilobytes."""
+"""A typical certificate is one or two kilobytes."""
 
 PEER = "relay.peer"
-"""The key in an ASGI scope's `state` of the `Peer` at the other end; nothing stands there for everybody else."""
+"""The key of the `Peer` in an ASGI scope's `state`. It is absent for a direct client without a certificate."""
 
 _BYTES = re.compile(rb":([A-Za-z0-9+/]*={0,2}):")
-"""A byte sequence, RFC 8941, 3.3.5."""
+"""A byte sequence (RFC 8941, section 3.3.5)."""
 
 _BEGIN, _END = b"-----BEGIN CERTIFICATE-----", b"-----END CERTIFICATE-----"
-"""Of PEM, RFC 7468."""
+"""PEM boundaries (RFC 7468)."""
 
 _TROUBLES = (
     ValueError,
@@ -48,23 +47,23 @@ _TROUBLES = (
     x509.InvalidVersion,
     x509.UnsupportedGeneralNameType,
 )
-"""What reading a certificate raises; tests/web/test_certificates.py looks for more."""
+"""The exceptions that parsing a certificate can raise."""
 
 _FOR_CLIENTS = {ExtendedKeyUsageOID.CLIENT_AUTH, ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE}
 
 _READ_BEFORE = 256
-"""How many of the certificates that proxies handed on are kept read."""
+"""Number of parsed `Client-Cert` headers to cache."""
 
 
 class Unreadable(ValueError):
-    """The bytes are no certificate."""
+    """The data is not a valid certificate."""
 
 
 @dataclass(frozen=True, slots=True)
 class Certificate:
-    """What a client's certificate says: its names, and the time, in Unix seconds, in which it says so.
+    """A client certificate's names and its validity period in Unix seconds.
 
-    `is_for_clients` is False for one that was issued for servers only.
+    `is_for_clients` is False if its extended key usage excludes client authentication.
     """
 
     names: tuple[str, ...]
@@ -74,44 +73,44 @@ class Certificate:
 
 
 UNREADABLE = Certificate((), math.inf, -math.inf)
-"""One that the handshake took and that cannot be read here: there is no time in which it says anything."""
+"""A placeholder for a certificate that passed the handshake but cannot be parsed. It is never valid."""
 
 
 @dataclass(frozen=True, slots=True)
 class Peer:
-    """Who is at the other end of a connection: a trusted proxy, or else a client with this certificate."""
+    """The other end of a connection: a trusted proxy, or a client with a certificate."""
 
     is_proxy: bool
     certificate: Certificate | None = None
 
 
 def peer_in(scope: Mapping[str, Any]) -> Peer | None:
-    """Who sent the request of that ASGI scope, None for who showed nothing and is nobody's proxy."""
+    """Return the request's peer, or None for a direct client without a certificate."""
     peer: Peer | None = scope.get("state", {}).get(PEER)
     return peer
 
 
 def subjects_of(peer: Peer, headers: Mapping[bytes, bytes], now: float) -> tuple[str, ...]:
-    """The names that a request's client shows by a certificate; nothing without one. `now` in Unix seconds.
+    """Return the names in the client's certificate, if it has one. `now` is in Unix seconds.
 
-    Raises `Refused`: `malformed` for a proxy's header that holds no certificate, `credential_invalid` for one that is
-    not of this time or not for clients.
+    Raises `Refused`: `malformed` if the proxy's header is invalid, or `credential_invalid` if the certificate is
+    outside its validity period or not issued for clients.
     """
     certificate = _handed_on(headers.get(CLIENT_CERT)) if peer.is_proxy else peer.certificate
     if certificate is None:
         return ()
     if not certificate.not_before <= now <= certificate.not_after:
-        raise refuse(ErrorCode.CREDENTIAL_INVALID, "the client certificate has expired, or is not valid yet")
+        raise refuse(ErrorCode.CREDENTIAL_INVALID, "The client certificate has expired or is not valid yet.")
     if not certificate.is_for_clients:
-        raise refuse(ErrorCode.CREDENTIAL_INVALID, "the client certificate was issued for servers only")
+        raise refuse(ErrorCode.CREDENTIAL_INVALID, "The client certificate was not issued for client authentication.")
     return certificate.names
 
 
 def read_certificate(der: bytes) -> Certificate:
-    """What a certificate says. Raises `Unreadable`."""
+    """Parse a DER certificate. Raises `InvalidCertificate`."""
     try:
         with warnings.catch_warnings():
-            warnings.simplefilter("ignore")  # about what a certificate should not have and later versions will refuse
+            warnings.simplefilter("ignore")  # These are deprecation warnings about nonconforming certificates.
             parsed = x509.load_der_x509_certificate(der)
             names = names_of(_alternatives(parsed), _common_names(parsed))
             return Certificate(
@@ -132,28 +131,28 @@ def _handed_on(value: bytes | None) -> Certificate | None:
     except Unreadable:
         raise refuse(
             ErrorCode.MALFORMED,
-            "Client-Cert, which the proxy set, holds one certificate as RFC 9440 wants it, or as PEM",
+            "The proxy's Client-Cert header must contain one certificate, in RFC 9440 or PEM format.",
         ) from None
 
 
 @lru_cache(_READ_BEFORE)
 def _read_header(value: bytes) -> Certificate:
-    """The certificate in a header: its DER as a byte sequence, or its PEM, percent-encoded. Raises `Unreadable`."""
+    """Parse a DER byte sequence or percent-encoded PEM. Raises `InvalidCertificate`."""
     if len(value) > LONGEST_HEADER:
-        raise Unreadable("it is too long")
+        raise Unreadable("the header is too long")
     found = _BYTES.fullmatch(value)
     try:
         der = b64decode(_inside(unquote_to_bytes(value)) if found is None else found[1], validate=True)
     except ValueError as fault:
-        raise Unreadable("it is no base64") from fault
+        raise Unreadable("the header is not valid Base64") from fault
     return read_certificate(der)
 
 
 def _inside(pem: bytes) -> bytes:
-    """The base64 in PEM; with more than one certificate in it, it is none. Raises `Unreadable`."""
+    """Return the Base64 between the PEM boundaries. With several certificates, the result fails to decode."""
     pem = pem.strip()
     if not (pem.startswith(_BEGIN) and pem.endswith(_END)):
-        raise Unreadable("it is neither a byte sequence nor PEM")
+        raise Unreadable("the header is neither a byte sequence nor PEM")
     return b"".join(pem[len(_BEGIN) : -len(_END)].split())
 
 

@@ -1,9 +1,8 @@
-"""What a browser says of the page that a request comes from, where nothing else says who asks.
+"""Protect anonymous access against cross-site requests (CSRF) and DNS rebinding.
 
-Owns the reading of `Host`, `Origin`, `Sec-Fetch-Site` and `Accept-Language`. Pure. While Relay has no key, whatever
-reaches it on this machine may do everything, and a browser on this machine brings requests of pages from anywhere: of
-forms that need no permission, and of a page whose own name was led to 127.0.0.1. Invariant: a request with none of
-`Origin`, `Sec-Fetch-Site` and `Accept-Language` is never refused here; one with any of them is judged as a browser's.
+Until Relay has an API key, any local request has full access, and any website can make a local browser send one. A
+request with `Origin`, `Sec-Fetch-Site` or `Accept-Language` is treated as a browser's. Other requests are never
+rejected here.
 """
 
 from __future__ import annotations
@@ -17,24 +16,24 @@ ORIGIN = b"origin"
 SITE = b"sec-fetch-site"
 
 LANGUAGE = b"accept-language"
-"""Every browser sends it, whatever a page does, and so do some programs. Node's `fetch` says `*`, but a page may say
-that too, so no value tells them apart."""
+"""Browsers always send this header. Its value does not help: Node's `fetch` sends `*`, but so can a web page."""
 
 HEADERS = frozenset({HOST, ORIGIN, SITE, LANGUAGE})
-"""Every header that is looked at here, in lower case."""
+"""The lowercase names of all headers that this module reads."""
 
 _OF_BROWSERS = frozenset({LANGUAGE, ORIGIN, SITE})
 
 _NOBODYS_ZONES = (".localhost", ".internal")
-"""Reserved: nobody has a name beneath them in the public DNS (RFC 6761, 6.3; ICANN resolution 2024.07.29.06)."""
+"""Zones that cannot exist in public DNS (RFC 6761, section 6.3; ICANN resolution 2024.07.29.06)."""
 
 _OWN_PAGES = frozenset({b"same-origin", b"none"})
-"""A page of ours, and somebody who typed the address."""
+"""The request came from one of Relay's pages, or the user entered the URL."""
 
 
 def is_own_name(host: str) -> bool:
-    """Whether a `Host` is an address, a name in a reserved zone or one without a dot, as machines and containers have
-    among themselves: any other name is of a zone whose owner may have led it here.
+    """Return whether `host` is an IP address, a name in a reserved zone, or a name without a dot.
+
+    The owner of any other name could have pointed it at this machine.
     """
     try:
         name = urlsplit(f"//{host}").hostname or ""
@@ -47,9 +46,10 @@ def is_own_name(host: str) -> bool:
 
 
 def is_of_own_page(headers: Mapping[bytes, bytes]) -> bool:
-    """Whether a request is of a page of ours, as far as its browser says; it tells the site only over TLS and to this
-    machine. The origin names the host that the browser knows, which a proxy may have renamed, so it counts where there
-    is nothing better.
+    """Return False if the browser reports that the request came from another origin.
+
+    Browsers send `Sec-Fetch-Site` only over TLS or to localhost. `Origin` is the fallback, because comparing it with
+    `Host` fails if a proxy rewrites the host.
     """
     site = headers.get(SITE)
     if site is not None:
@@ -59,12 +59,12 @@ def is_of_own_page(headers: Mapping[bytes, bytes]) -> bool:
         return True
     try:
         return urlsplit(origin.decode("ascii")).netloc.encode() == headers.get(HOST)
-    except ValueError:  # no browser says such a thing
+    except ValueError:  # No browser sends such a value.
         return False
 
 
 def is_from_elsewhere(headers: Mapping[bytes, bytes]) -> bool:
-    """Whether a page from elsewhere had a browser make the request, or may have."""
+    """Return whether another site may have made a browser send this request."""
     if not is_of_own_page(headers):
         return True
     is_browser = not headers.keys().isdisjoint(_OF_BROWSERS)

@@ -1,8 +1,8 @@
-"""Signed requests count once: what was signed alike is the same request again, or refused.
+"""Replay protection for signed requests.
 
-Owns the claim of a request by what it was signed over, which is not its path, its name or its type. Invariant: of all
-that are signed alike while their timestamp is fresh, those pass that are the first one again, whichever process takes
-them, and no others.
+A signature does not cover the path, idempotency key or event type. The first request with a signature records their
+fingerprint in the database. While the timestamp is valid, every process accepts that signature only with the same
+fingerprint.
 """
 
 from __future__ import annotations
@@ -17,7 +17,10 @@ from relay.web.problems import ErrorCode, Problem, Refused
 
 REPEATED = Problem(
     ErrorCode.SIGNATURE_INVALID,
-    "a request that was signed alike had another Idempotency-Key, type or path: sign each request anew",
+    (
+        "This signature was already used with a different Idempotency-Key, event type or path. Sign each request "
+        "separately."
+    ),
 )
 
 
@@ -28,7 +31,7 @@ class _Claim(NamedTuple):
 
 
 class Once:
-    """Claims the signed requests of one process: those that come while a claim is under way share the next one."""
+    """One process's replay check. Requests that arrive during a query share the next one."""
 
     def __init__(self, requests: SignedRequests) -> None:
         self._requests = requests
@@ -36,10 +39,10 @@ class Once:
         self._claiming: asyncio.Task[None] | None = None
 
     async def take(self, proven: Proven, mark: bytes, names: Sequence[str] = ()) -> None:
-        """Let a signed request pass that is the first of its like, or that one again by its `mark`; any other passes.
+        """Accept a request that is unsigned, the first with its signature, or a repeat with the same `fingerprint`.
 
-        Of its `names` those that were taken before stay taken as long as it is known again. Raises `Refused`
-        (`signature_invalid`) and `StoreUnavailable`.
+        Any of its idempotency `keys` that already exist are retained as long as the signature is. Raises `Refused`
+        (`signature_invalid`) or `StoreUnavailable`.
         """
         if proven.digest is None:
             return
@@ -48,11 +51,11 @@ class Once:
             raise Refused(REPEATED)
 
     async def _claim(self, request: SignedRequest, mark: bytes, names: Sequence[str]) -> bytes:
-        """Whose mark the request has: its own, or that of one before it."""
+        """Return the fingerprint of the first request with this signature, which may be this one."""
         future = asyncio.get_running_loop().create_future()
         first = self._waiting.setdefault(request, _Claim(mark, names, future)).first
         if self._claiming is None:
-            self._claiming = asyncio.create_task(self._claim_all(), name="claiming signed requests")
+            self._claiming = asyncio.create_task(self._claim_all(), name="claim signed requests")
         return await asyncio.shield(first)
 
     async def _claim_all(self) -> None:
@@ -64,10 +67,10 @@ class Once:
                         [(request, claim.mark) for request, claim in taken.items()],
                         {(each.tenant, each.source, name) for each, claim in taken.items() for name in claim.names},
                     )
-                except Exception as fault:  # noqa: BLE001 - it is raised again for each who waits
+                except Exception as fault:  # noqa: BLE001 - every waiter receives the exception
                     for claim in taken.values():
                         claim.first.set_exception(fault)
-                        claim.first.exception()  # whoever waited may have left
+                        claim.first.exception()  # Mark it as retrieved, in case no waiter is left.
                 else:
                     for request, claim in taken.items():
                         claim.first.set_result(found[request])

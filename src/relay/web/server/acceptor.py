@@ -1,8 +1,7 @@
-"""Taking connections from a socket that several workers share, one at a time.
+"""Accept connections one at a time from a socket that several workers share.
 
-Owns the accepting. A worker that takes all that wait, as event loops do, leaves none for its neighbours, and a burst of
-long-lived connections is then one worker's for as long as they last. Invariant: between two connections the loop gets
-its turn, in which the other workers get theirs.
+Event loops normally accept all pending connections at once, so one worker would get a whole burst of long-lived
+connections. Accepting one per loop iteration gives the other workers their share.
 """
 
 from __future__ import annotations
@@ -16,15 +15,15 @@ from collections.abc import Callable
 from relay.process.sockets import BACKLOG
 
 PAUSE_SECONDS = 1.0
-"""How long nothing is accepted after the system had no descriptor or memory for one more connection."""
+"""How long to stop accepting after running out of file descriptors or memory."""
 
 logger = logging.getLogger(__name__)
 
 
 class Acceptor:
-    """Accepts for one worker until closed. `listener` stays its owner's.
+    """One worker's accept loop. The caller keeps ownership of `listener`.
 
-    With `tls`, a client has `handshake_seconds` to come to terms.
+    With `tls`, a client has `handshake_seconds` to complete the handshake.
     """
 
     def __init__(
@@ -45,11 +44,13 @@ class Acceptor:
         self._resume()
 
     def take_rest(self) -> None:
-        """Take all who wait, and nobody after them: whoever closes the socket right behind this resets no connection
-        of which the client may have sent a request. Who would have to shake hands first has sent none."""
+        """Stop listening and accept the pending connections, so that closing the socket does not reset them.
+
+        This is skipped for TLS, because a client cannot have sent a request before its handshake.
+        """
         self._rest()
         try:
-            # as many as can have waited: whoever comes meanwhile must not hold up the stop for ever
+            # Bound the loop, so that new connections cannot delay the shutdown forever.
             for _ in range(BACKLOG):
                 if self._tls is not None or not self._take():
                     break
@@ -57,18 +58,18 @@ class Acceptor:
             _tell_of(fault)
 
     async def opened(self) -> None:
-        """Wait until everybody who was taken has a protocol, but for who shakes hands."""
+        """Wait until every accepted connection has a protocol. TLS handshakes are not awaited."""
         if self._tls is None:
             await self.wait_closed()
 
     def close(self) -> None:
-        """Accept no more; what was accepted lives on, but for who still owes the handshake and so has asked nothing."""
+        """Stop accepting and cancel unfinished handshakes. Established connections stay open."""
         self._rest()
         for handshake in self._opening:
             handshake.cancel()
 
     async def wait_closed(self) -> None:
-        """Wait until each connection that had no protocol yet is gone."""
+        """Wait for the connections that are still being set up."""
         await asyncio.gather(*self._opening, return_exceptions=True)
 
     def _resume(self) -> None:
@@ -91,13 +92,13 @@ class Acceptor:
             self._pause = self._loop.call_later(PAUSE_SECONDS, self._resume)
 
     def _take(self) -> bool:
-        """Take one who waits; answers whether anybody did. Raises `OSError` if the system has no room for one more."""
+        """Accept a connection, and return whether one was pending. Raises `OSError` if resources are exhausted."""
         try:
             connection, _ = self._listener.accept()
         except (InterruptedError, ConnectionAbortedError):
-            return True  # the client has left again
+            return True  # The client has already disconnected.
         except BlockingIOError:
-            return False  # another worker was quicker
+            return False  # Another worker accepted it.
         task = self._loop.create_task(self._open(connection))
         self._opening.add(task)
         task.add_done_callback(self._opening.discard)
@@ -108,7 +109,7 @@ class Acceptor:
             await self._loop.connect_accepted_socket(
                 self._make_protocol, connection, ssl=self._tls, ssl_handshake_timeout=self._handshake_seconds
             )
-        except OSError as fault:  # a client that left, that spoke no TLS, or whose certificate is none of the wanted
+        except OSError as fault:  # The client disconnected, did not use TLS, or sent an untrusted certificate.
             logger.debug("connection_not_made", extra={"fields": {"detail": str(fault)}})
             connection.close()
         except asyncio.CancelledError:
@@ -117,5 +118,4 @@ class Acceptor:
 
 
 def _tell_of(fault: OSError) -> None:
-    """The system has no room for one more connection."""
     logger.error("connections_not_accepted", extra={"fields": {"detail": fault.strerror}})

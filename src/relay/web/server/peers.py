@@ -1,7 +1,6 @@
-"""Who is at the other end of a connection, looked at once, when it is made.
+"""Identify the peer of each new connection.
 
-Owns the list of trusted proxies and the look at a connection's certificate. Invariant: nothing that a client sends
-decides whether it is a proxy; only the address that it comes from does.
+Only the source address determines whether a peer is a trusted proxy. Nothing that it sends can affect that.
 """
 
 from __future__ import annotations
@@ -15,15 +14,15 @@ from relay.web.auth.certificates import UNREADABLE, Certificate, Peer, Unreadabl
 
 
 class Peers:
-    """Knows the peers of one listener. `proxies` are the networks whose hosts are believed what they hand on."""
+    """The peer identification for one listener. `proxies` are the networks of trusted proxies."""
 
     def __init__(self, proxies: Sequence[Network] = ()) -> None:
         self._proxies = proxies
 
     def look(self, transport: asyncio.Transport, address: str | None) -> Peer | None:
-        """Who connected from that address; None for a client that showed nothing.
+        """Return the peer, or None for a direct client without a certificate.
 
-        The certificate of a proxy is the proxy's own, and says nothing of its clients.
+        A proxy's own certificate is ignored, because it says nothing about its clients.
         """
         if self._proxies and address is not None and self._is_proxy(address):
             return Peer(is_proxy=True)
@@ -33,7 +32,7 @@ class Peers:
     def _is_proxy(self, address: str) -> bool:
         found = ip_address(address)
         if isinstance(found, IPv6Address):
-            # how a socket for both families shows who came by the older one; a network has no zone
+            # Unwrap IPv4-mapped addresses from dual-stack sockets, and drop any zone id.
             found = found.ipv4_mapped or IPv6Address(found.packed)
         return any(found in network for network in self._proxies)
 

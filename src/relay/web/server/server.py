@@ -1,8 +1,7 @@
-"""An ASGI application behind a socket that is bound already: uvicorn, with what it leaves open closed.
+"""Serve an ASGI app with uvicorn on an already bound socket, adding the limits that uvicorn lacks.
 
-Owns the server's options and its life. Invariant: once `stop` is set, `serve` returns within `drain_seconds` and a
-moment, and ends no plain connection by a reset that may bring a request; whatever a client sends beside the bodies of
-its requests is bounded in bytes and in time.
+Everything that a client sends outside of request bodies is limited in size and time. After `stop` is set, `serve`
+returns within about `drain_seconds`. It never resets a plaintext connection on which a request may be arriving.
 """
 
 from __future__ import annotations
@@ -31,33 +30,34 @@ if TYPE_CHECKING:
     from uvicorn.server import ServerState
 
 KEEP_ALIVE_SECONDS = 75
-"""How long a connection may be idle between two requests; a minute is what most load balancers keep."""
+"""Idle timeout between requests. It exceeds the 60 seconds that most load balancers use."""
 
 HEAD_SECONDS = 20.0
-"""How long a request line and its headers may take, and how long a new connection may say nothing or shake hands."""
+"""Time limit for the request line and headers, for a new connection's first byte, and for the TLS handshake."""
 
 HEAD_BYTES = 64 * 1024
-"""How long a request line and its headers may be together, and likewise what is neither they nor a body."""
+"""Size limit for the request line and headers together. It also applies to trailers and chunk extensions."""
 
 _FRAMING = (b"content-length", b"transfer-encoding")
 
 HALF_CLOSED_SECONDS = 10.0
-"""How long an answer may take whose client says nothing more: most such clients have left, and none asks again."""
+"""Time allowed for a response after the client half-closes the connection. Most such clients are gone."""
 
 GRACE_SECONDS = 0.5
-"""How long a kept connection may still bring a request once the server stops: whoever is busy learns by its answer that
-it is the last, and sends no other into the end of the connection."""
+"""How long a keep-alive connection can still send a request after shutdown begins.
+
+An active client then learns from `Connection: close` that it must reconnect.
+"""
 
 LINGER_SECONDS = 0.4
-"""For how long what comes is read and dropped after a kept connection was ended from here: it was sent before the end
-was seen, and unread it would make a reset of the end."""
+"""How long to discard input after closing a keep-alive connection. Unread data would turn the close into a reset."""
 
 TICK_SECONDS = 1.0
-"""How often the `Date` header is renewed: it has a grain of a second."""
+"""Interval between updates of the `Date` header."""
 
 
 NOBODYS = Peers()
-"""For listeners behind which nobody asks who connects."""
+"""The default, for listeners that trust no proxies."""
 
 
 async def serve(
@@ -70,9 +70,9 @@ async def serve(
     tls: Tls | None = None,
     peers: Peers = NOBODYS,
 ) -> None:
-    """Serve until `stop` is set, then close the socket and finish the requests under way, at most `drain_seconds` long.
+    """Serve until `stop` is set, then close the socket and give active requests `drain_seconds` to finish.
 
-    `ready` is called when connections are accepted. Raises `CannotRun` if the files of `tls` cannot be used.
+    `ready` is called once connections are being accepted. Raises `CannotRun` if the TLS files are unusable.
     """
     config = uvicorn.Config(
         cast("ASGI3Application", app),
@@ -81,7 +81,7 @@ async def serve(
         lifespan="off",
         interface="asgi3",
         log_config=None,
-        log_level="error",  # anybody can cause its warnings, as often as they like
+        log_level="error",  # Any client can trigger uvicorn's warnings, without limit.
         access_log=False,
         proxy_headers=False,
         server_header=False,
@@ -93,9 +93,7 @@ async def serve(
 
 
 class _Server(uvicorn.Server):
-    """uvicorn's server, stopped by an event: it takes no signals, wakes up once a second instead of ten times, and
-    shares its socket fairly.
-    """
+    """A uvicorn server that stops on an event instead of signals, ticks once a second, and shares its socket fairly."""
 
     def __init__(
         self, config: uvicorn.Config, stop: asyncio.Event, ready: Callable[[], None], tls: Tls | None, peers: Peers
@@ -107,9 +105,8 @@ class _Server(uvicorn.Server):
         self._peers = peers
 
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
-        """Accept connections from the sockets."""
         make_protocol = partial(BoundedHead, self._peers, self.config, self.server_state)
-        self.servers = [Acceptor(each, make_protocol, self._tls, HEAD_SECONDS) for each in sockets or ()]  # type: ignore[misc]  # it has what uvicorn's shutdown asks of a server
+        self.servers = [Acceptor(each, make_protocol, self._tls, HEAD_SECONDS) for each in sockets or ()]  # type: ignore[misc] # Acceptor has the methods that uvicorn's shutdown calls
         self.started = True
 
     async def main_loop(self) -> None:
@@ -123,7 +120,7 @@ class _Server(uvicorn.Server):
                 await self.on_tick(0)
 
     async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
-        """Take who has connected by now, close the sockets, and let every connection come to its end."""
+        """Accept the pending connections, close the sockets, and wait for all connections to finish."""
         acceptors = cast("list[Acceptor]", self.servers)
         for each in acceptors:
             each.take_rest()
@@ -139,10 +136,10 @@ class _Server(uvicorn.Server):
 
 
 class BoundedHead(HttpToolsProtocol):
-    """Bounds what is read beside bodies, which uvicorn leaves to a proxy, and refuses in Relay's own form.
+    """uvicorn's HTTP protocol, with limits on non-body data and problem documents for errors.
 
-    Heads, trailers and chunk extensions are counted together: what was read since the last piece of a body or the last
-    end of a request. A head that is complete in one read, as nearly all are, costs one comparison.
+    Headers, trailers and chunk extensions share one counter: the bytes read since the last body chunk or completed
+    request. In the usual case, where the headers arrive in one read, the check is a single comparison.
     """
 
     _beside_bytes = 0
@@ -157,38 +154,34 @@ class BoundedHead(HttpToolsProtocol):
         super().__init__(config, server_state, app_state={})
         self._peers = peers
 
-    def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]  # as in uvicorn
-        """Look who connected, once for all its requests. A connection that says nothing has a deadline, too."""
+    def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # same signature as in uvicorn
+        """Identify the peer once per connection, and start the header timeout."""
         super().connection_made(transport)
         peer = self._peers.look(transport, None if self.client is None else self.client[0])
         if peer is not None:
-            self.app_state[PEER] = peer  # of which each request is given a copy
+            self.app_state[PEER] = peer  # Each request gets a copy of this state.
         self._watch_head()
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """Whatever it was waiting for is over."""
         self._forget_head()
         super().connection_lost(exc)
 
-    def eof_received(self) -> bool | None:  # type: ignore[override]  # uvicorn's closes every connection
-        """A client that says that nothing more comes is still there for the answer to what it has said.
-
-        TLS knows no half-closed connections: there the end is the end.
-        """
+    def eof_received(self) -> bool | None:  # type: ignore[override] # uvicorn's version always closes
+        """Keep a half-closed connection open until its response is sent. This is not possible over TLS."""
         cycle: RequestResponseCycle | None = self.cycle
         if cycle is None or cycle.response_complete or self.scheme == "https":
             return None
         if cycle.more_body:
-            self._refuse("the request ended before its body did")
+            self._refuse("The connection was closed before the request body was complete.")
             return None
         cycle.keep_alive = False
         self.loop.call_later(HALF_CLOSED_SECONDS, self.transport.close)
         return True
 
-    # -- the end of a kept connection ---------------------------------------------------------------------------------
+    # Closing keep-alive connections.
 
     def shutdown(self) -> None:
-        """The server stops: the answer to the request under way is the last, or else to the one that comes shortly."""
+        """Close the connection after the current response, or after the next if a request arrives soon."""
         self._leaving = True
         cycle: RequestResponseCycle | None = self.cycle
         if cycle is None or cycle.response_started:
@@ -197,12 +190,13 @@ class BoundedHead(HttpToolsProtocol):
             cycle.keep_alive = False
 
     def timeout_keep_alive_handler(self) -> None:
-        """It was idle for long."""
         self._part()
 
     def _part(self) -> None:
-        """End a kept connection so that a request that is on its way meets an end and no reset: whoever sent it knows
-        by that that nobody has read it. TLS says so itself."""
+        """Close a keep-alive connection with a FIN instead of a reset.
+
+        A client whose request is in transit then knows that it was not read. TLS has its own close notification.
+        """
         cycle: RequestResponseCycle | None = self.cycle
         if self.transport.is_closing():
             return
@@ -216,16 +210,15 @@ class BoundedHead(HttpToolsProtocol):
             self.transport.write_eof()
             self.loop.call_later(LINGER_SECONDS, self.transport.close)
 
-    # -- what the parser reports --------------------------------------------------------------------------------------
+    # Parser callbacks.
 
     def on_message_begin(self) -> None:
-        """A request begins, on a new connection or on a kept one."""
         if not self._resuming:
             self._in_head = True
             super().on_message_begin()
 
     def on_header(self, name: bytes, value: bytes) -> None:
-        """Keep a header without the white space around it (RFC 9110, 5.5); a trailer is none (6.5.1)."""
+        """Store a header without surrounding whitespace, and ignore trailers (RFC 9110, sections 5.5 and 6.5.1)."""
         if not self._in_head:
             return
         name = name.lower()
@@ -233,12 +226,12 @@ class BoundedHead(HttpToolsProtocol):
         if name == b"expect" and value.lower() == b"100-continue":
             self.expect_100_continue = True
         elif name == b"transfer-encoding" and value.lower() != b"chunked":
-            # another coding would have to be undone here, and nobody is told to use one
-            raise ValueError("a body is chunked or has a length")
+            # Relay would have to decode any other transfer coding.
+            raise ValueError("only the chunked transfer coding is supported")
         self.headers.append((name, value))
 
     def on_headers_complete(self) -> None:
-        """What follows is the application's to bound."""
+        """Pass the request to the app, which limits the body."""
         if not self._resuming:
             self._in_head = False
             super().on_headers_complete()
@@ -246,42 +239,41 @@ class BoundedHead(HttpToolsProtocol):
                 self.cycle.keep_alive = False
 
     def on_body(self, body: bytes) -> None:
-        """A piece of the body, which is bounded where it is read."""
         self._advanced = True
         super().on_body(body)
 
     def on_message_complete(self) -> None:
-        """The request is whole, unless its parser stopped at the offer of another protocol in its head."""
+        """Complete the request, unless the parser stopped early at an `Upgrade` header and a body follows."""
         if self.parser.should_upgrade() and self._framing():
             return
         self._advanced = True
         super().on_message_complete()
 
-    # -- bytes --------------------------------------------------------------------------------------------------------
+    # Reading from the socket.
 
     def data_received(self, data: bytes) -> None:
-        """Feed the parser, then look how much it took without getting on."""
+        """Feed the parser, and enforce the limits on non-body data."""
         if self._parted:
             return
         self._unset_keepalive_if_required()
         self._advanced = False
         if not self._parse(data):
-            self._refuse("the bytes are not a valid HTTP request")
+            self._refuse("The request is not valid HTTP.")
             return
         self._beside_bytes = 0 if self._advanced else self._beside_bytes + len(data)
         if self._beside_bytes > HEAD_BYTES:
-            what = "the request line and the headers" if self._in_head else "the trailers and chunk extensions"
-            self._refuse(f"{what} may have at most {HEAD_BYTES} bytes")
+            what = "The request line and headers" if self._in_head else "Trailers and chunk extensions"
+            self._refuse(f"{what} can total at most {HEAD_BYTES} bytes.")
         elif not self._in_head:
             self._forget_head()
         elif self._head_timer is None:
             self._watch_head()
 
     def _parse(self, data: bytes) -> bool:
-        """Parse all of it; False if it is no HTTP.
+        """Parse all the data. Return False if it is not valid HTTP.
 
-        The parser stops behind a head that offers another protocol (Java's client offers HTTP/2 in each request). No
-        other is spoken here, and an offer may be ignored (RFC 9110, 7.8): the request goes on as if there were none.
+        The parser stops after headers that offer an upgrade, which Java's client does in every request. Relay ignores
+        the offer (RFC 9110, section 7.8) and continues with the request.
         """
         while data:
             try:
@@ -296,7 +288,7 @@ class BoundedHead(HttpToolsProtocol):
         return True
 
     def _read_on(self) -> None:
-        """Have the body of the request whose head was read parsed as the body that it is, by a parser of its own."""
+        """Start a new parser for the body of a request that offered an upgrade."""
         framing = self._framing()
         if not framing:
             return
@@ -306,7 +298,7 @@ class BoundedHead(HttpToolsProtocol):
         self._resuming = False
 
     def _framing(self) -> bytes:
-        """The headers of the current request that say where its body ends, as lines; empty if it has none."""
+        """Return the current request's framing header lines, or empty bytes if it has no body."""
         lines = (b"%b: %b\r\n" % header for header in self.headers if header[0] in _FRAMING and header[1] != b"0")
         return b"".join(lines)
 
@@ -319,15 +311,15 @@ class BoundedHead(HttpToolsProtocol):
             self._head_timer = None
 
     def _give_up(self) -> None:
-        """Close a connection that says nothing, or nothing whole: there is no request that could be answered."""
+        """Close a connection that has not sent complete headers in time."""
         self._head_timer = None
         self.transport.close()
 
     def _refuse(self, detail: str) -> None:
-        """Answer with a problem document and close.
+        """Respond with a 400 problem document and close the connection.
 
-        What is refused may be the rest of a request whose answer has not begun: then this is its answer. If it comes
-        behind whole requests that are still being answered, the end of those answers is the end of the connection.
+        If the invalid data belongs to a request whose response has not started, this is its response. If it follows
+        complete requests, their responses are sent first and the connection then closes.
         """
         self._forget_head()
         if self.transport.is_closing():

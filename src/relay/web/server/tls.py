@@ -1,8 +1,7 @@
-"""TLS of the gateway: its certificate, and the authorities whose client certificates it takes.
+"""The gateway's TLS configuration: its certificate and the CAs for client certificates.
 
-Owns the files and what is asked of a handshake. What a client's certificate names is `web.certificates`'. Invariants: a
-client without a certificate is as welcome as ever, since many are proved by something else; one with a certificate that
-no authority signed, that is not of this time, or that was issued for servers only, gets no connection.
+Client certificates are optional, because clients can authenticate in other ways. The handshake fails if a certificate
+is untrusted, outside its validity period, or not issued for client authentication.
 """
 
 from __future__ import annotations
@@ -17,22 +16,22 @@ from relay.settings import Settings
 
 @dataclass(frozen=True, slots=True)
 class Tls:
-    """Paths of a PEM certificate chain and of its key, which fit together, and of the authorities of clients."""
+    """Paths to the PEM certificate chain, its key, and the CA bundle for client certificates."""
 
     certificate: Path
     key: Path
     client_ca: Path | None = None
 
     def context(self) -> ssl.SSLContext:
-        """What connections are made with. Raises `CannotRun` if a file cannot be used."""
+        """Build the SSL context. Raises `CannotRun` if a file is unusable."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.options |= ssl.OP_NO_RENEGOTIATION  # or a client could become another one on its connection
+        context.options |= ssl.OP_NO_RENEGOTIATION  # Renegotiation would let a client change its identity.
         try:
             context.load_cert_chain(self.certificate, self.key)
-        except OSError as fault:  # what ssl raises for a bad certificate is one, too
+        except OSError as fault:  # ssl.SSLError is a subclass of OSError.
             raise CannotRun(
-                f"the certificate {self.certificate} with the key {self.key} cannot be used: {_words(fault)};"
-                " set RELAY_TLS_CERT and RELAY_TLS_KEY to PEM files that belong together"
+                f"Cannot load the certificate {self.certificate} with the key {self.key}: {_words(fault)}. Set "
+                "RELAY_TLS_CERT and RELAY_TLS_KEY to a matching pair of PEM files."
             ) from fault
         if self.client_ca is not None:
             _ask_for_certificates(context, self.client_ca)
@@ -40,7 +39,7 @@ class Tls:
 
 
 def tls_of(settings: Settings) -> Tls | None:
-    """The certificate that the gateway is to show; None for plain HTTP. Raises `CannotRun` if it cannot be used."""
+    """Return the TLS configuration, or None for plain HTTP. Raises `CannotRun` if it is unusable."""
     if settings.tls_cert is None or settings.tls_key is None:
         return None
     tls = Tls(settings.tls_cert, settings.tls_key, settings.tls_client_ca)
@@ -48,37 +47,39 @@ def tls_of(settings: Settings) -> Tls | None:
     return tls
 
 
-_DO_NOT_FIT = "the key is not that of the certificate"
+_DO_NOT_FIT = "the key does not match the certificate"
 _UNREADABLE = "PEM lib"
-"""Without a reason of its own OpenSSL's reader of files has failed."""
+"""OpenSSL's message when it fails to read a file and gives no reason."""
 
 _REASONS = {
     "KEY_VALUES_MISMATCH": _DO_NOT_FIT,
-    "NO_CERTIFICATE_ASSIGNED": _DO_NOT_FIT,  # so it is said of a key of another kind
-    "NO_START_LINE": "one of them is no PEM file",
-    _UNREADABLE: "one of them is no PEM file",
+    "NO_CERTIFICATE_ASSIGNED": _DO_NOT_FIT,  # OpenSSL reports this for a key of another type.
+    "NO_START_LINE": "one of the files is not in PEM format",
+    _UNREADABLE: "one of the files is not in PEM format",
 }
 
 
 def _words(fault: OSError) -> str:
-    """The fault in words; what OpenSSL says is for those who know its source."""
+    """Return a readable message in place of OpenSSL's."""
     if isinstance(fault, ssl.SSLError):
         return _REASONS.get(fault.reason or _UNREADABLE, str(fault))
     return fault.strerror or str(fault)
 
 
 def _ask_for_certificates(context: ssl.SSLContext, client_ca: Path) -> None:
-    """Ask each client for a certificate of these authorities; it may have none. Raises `CannotRun`."""
+    """Request an optional client certificate signed by these CAs. Raises `CannotRun`."""
     try:
         context.load_verify_locations(client_ca)
     except OSError as fault:
-        raise _useless(client_ca, f"cannot be used: {fault}") from fault
+        raise _useless(client_ca, f"cannot be loaded: {fault}") from fault
     if not context.cert_store_stats()["x509"]:
-        raise _useless(client_ca, "holds no certificate")
-    # an authority in between is trusted as it stands there, whoever signed it
+        raise _useless(client_ca, "contains no certificates")
+    # Trust an intermediate CA in the file even without its root.
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     context.verify_mode = ssl.CERT_OPTIONAL
 
 
 def _useless(client_ca: Path, what: str) -> CannotRun:
-    return CannotRun(f"{client_ca} {what}; set RELAY_TLS_CLIENT_CA to a PEM file of the authorities of your clients")
+    return CannotRun(
+        f"{client_ca} {what}. Set RELAY_TLS_CLIENT_CA to a PEM file with the CA certificates of your clients."
+    )
