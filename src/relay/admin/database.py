@@ -1,7 +1,4 @@
-"""An installation whose database may not be running, for commands that work straight on it.
-
-Owns starting an embedded database for them. Invariant: one that was not running is stopped again.
-"""
+"""Start the embedded database, if needed, for commands that access it directly."""
 
 from __future__ import annotations
 
@@ -22,7 +19,7 @@ _REPLICA = re.compile(r"r[1-9]")
 
 @asynccontextmanager
 async def at_hand(settings: Settings, say: Say) -> AsyncIterator[Installation]:
-    """The installation, with its own database running inside the block."""
+    """Yield the installation with its database running. A database started here is stopped afterward."""
     folder = settings.data_dir.expanduser().absolute()
     try:
         is_running = settings.database_url is not None or running_dsn(folder) is not None
@@ -38,6 +35,6 @@ async def at_hand(settings: Settings, say: Say) -> AsyncIterator[Installation]:
 
 
 def _replicas(folder: Path) -> int:
-    """How many servers the data folder has, one where there are none yet."""
+    """Return the number of servers in the data directory, or 1 if there are none yet."""
     home = folder / "pg"
     return max(1, sum(1 for each in home.iterdir() if _REPLICA.fullmatch(each.name))) if home.is_dir() else 1

@@ -1,7 +1,7 @@
-"""A key written straight into the database, without a gateway.
+"""Create an API key directly in the database (`relay keys create --local`).
 
-Owns `relay keys create --local`: the one way to a first key where a gateway listens openly and so does not start
-without one, and to a new one where all others are lost. Whoever can do this has the database anyway.
+This creates the first key for a gateway that listens on a public address and cannot start without one. It also restores
+access when all keys are lost. It grants nothing that database access does not already give.
 """
 
 from __future__ import annotations
@@ -29,12 +29,12 @@ SECONDS = 10.0
 async def create_local_key(
     settings: Settings, *, name: str, scopes: Collection[Scope], tenant: str, say: Say
 ) -> tuple[KeyRow, Secret]:
-    """Make a key; answers it with its secret. Raises `CannotRun` and `SettingsError`. `say` is told what takes time."""
+    """Create a key and return it with its secret. May raise `CannotRun` or `SettingsError`."""
     secret = new_key_secret(os.urandom(SECRET_ENTROPY_BYTES))
     key_id = ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
     async with (
         at_hand(settings, say) as installation,
-        # it counts only once it is wherever the server's commits have to be
+        # Wait for the synchronous standbys, so that the key survives a failover.
         installation.database("relay keys", 1, commits=Commits.AS_SERVER_SAYS, within=SECONDS) as database,
     ):
         vault = installation.vault()
@@ -44,13 +44,13 @@ async def create_local_key(
             issuer = Issuer(database, vault).by(author)
             key = await issuer.create_key(tenant, key_id, name, scopes, secret=secret, seen=None)
         except NameTaken as fault:
-            raise CannotRun(f"another key of {tenant} is called {name!r}: choose another name") from fault
+            raise CannotRun(f"Tenant {tenant} already has a key named {name!r}. Choose another name.") from fault
         except NoSuchTenant as fault:
-            raise CannotRun(f"there is no tenant {tenant}: leave --tenant out for acct_default") from fault
+            raise CannotRun(f"Tenant {tenant} does not exist. Omit --tenant to use acct_default.") from fault
         except NoKeyYet as fault:
             raise CannotRun(
-                "nobody has a credential yet, and the first key has to be one that may make others:"
-                " run `relay keys create --local` first (it makes an admin key)"
+                "The first key must be able to create other keys. Run `relay keys create --local` first to "
+                "create an admin key."
             ) from fault
         except StoreUnavailable as fault:
             raise away(fault) from fault

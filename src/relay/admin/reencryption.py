@@ -1,8 +1,7 @@
-"""Every stored secret brought under the newest key, and the older keys retired.
+"""Re-encrypt all stored secrets with the newest key and retire the older keys (`relay keys reencrypt`).
 
-Owns `relay keys reencrypt`: the walk over the secrets, again until nothing is left to do, and what stands against it.
-Invariant: of a key that it calls retired it holds that no process needs it, nor ever will; a key that never sealed
-anything is not called so, for it may be the one that is to come.
+A key is retired only when no process can ever need it again. A key that has never been used is not retired, because it
+may be the next key in a rotation.
 """
 
 from __future__ import annotations
@@ -23,25 +22,26 @@ from relay.store.encryption.keys import Lacking, Mark, OtherKeys, agree_on_keys,
 from relay.store.encryption.reencryption import FIRST, Reencryption, StoredKey, User
 
 BATCH = 200
-"""Secrets in a transaction: a few milliseconds of locks on rows that nobody else changes."""
+"""Secrets per transaction. Each batch locks its rows for a few milliseconds."""
 
 SECONDS = 10.0
 MOST_WALKS = 20
-"""Others may seal under an older key while we walk, each of them once or twice until it is restarted."""
+"""Running processes may still encrypt with an older key, so more than one pass may be needed."""
 
 SERVICES = ("relay gateway", "relay dispatcher")
-"""How the connections of the services call themselves."""
+"""The `application_name` prefixes of the services' connections."""
 
 Tell = Callable[[int, int], None]
-"""Is told how many secrets are done, and of how many."""
+"""Receives the number of processed secrets and the total."""
 
 
 @dataclass(frozen=True, slots=True)
 class Reencrypted:
-    """What was done. `unreadable` are those who sign with a secret that no key opens, `unused` such secrets that nobody
-    signs with any more. `lost` is the number of keys that secrets were sealed with and that are not given: no process
-    starts without them; `given_up` the number of those that stand in nobody's way any more. `keys` are those that are
-    given, in their order; the retired of them are not needed any more.
+    """The result of a re-encryption.
+
+    `unreadable` lists the users of secrets that no key can decrypt, and `unused` counts such secrets that are no longer
+    used. `lost` counts keys that encrypted secrets but are not configured, which prevents startup. `given_up` counts
+    missing keys that no longer prevent it. `keys` lists the configured keys in order.
     """
 
     sealed_anew: int
@@ -53,19 +53,19 @@ class Reencrypted:
 
     @property
     def never_used(self) -> tuple[StoredKey, ...]:
-        """The keys behind the front one under which nothing was ever sealed."""
+        """The keys after the first that have never encrypted anything."""
         return tuple(key for key in self.keys[1:] if not key.has_sealed)
 
 
 async def reencrypt(settings: Settings, *, give_up: bool, tell: Tell, say: Say) -> Reencrypted:
-    """Bring every secret under the newest key. Raises `CannotRun` and `SettingsError`.
+    """Re-encrypt every secret with the newest key. May raise `CannotRun` or `SettingsError`.
 
-    It may be ended at any moment and run again, and any number may run at once. `give_up`: what no key opens does not
-    stand against retiring the keys that are lost.
+    It is safe to interrupt, repeat or run concurrently. With `give_up`, missing keys are retired even if some secrets
+    cannot be decrypted without them.
     """
     async with (
         at_hand(settings, say) as installation,
-        # an older key is not needed only once the new ciphertexts are wherever the server's commits have to be
+        # An older key may be dropped only after the new ciphertexts have reached the synchronous standbys.
         installation.database("relay keys", 1, commits=Commits.AS_SERVER_SAYS, within=SECONDS) as database,
     ):
         try:
@@ -79,18 +79,19 @@ async def reencrypt(settings: Settings, *, give_up: bool, tell: Tell, say: Say) 
 
 
 async def _agreed(installation: Installation, database: Database, *, give_up: bool) -> list[Mark]:
-    """The marks of keys that are lost. Raises `CannotRun` if services run that may not have the newest key."""
+    """Return the markers of missing keys. Raise `CannotRun` if running services may lack the newest key."""
     vault = installation.vault()
     if vault.newest not in await marked(database, vault) and await Reencryption(database, vault).sessions(SERVICES):
         raise CannotRun(
-            "gateways or dispatchers run, and none was started with this newest key yet: restart all of them with it"
-            " first (behind the old one, then in front of it), or they could not open what it seals"
+            "No running gateway or dispatcher was started with the newest key, so they could not decrypt the "
+            "new secrets. Restart all of them with the new key listed after the old one, then again with it "
+            "listed first."
         )
     return await agree_on_keys(database, vault, may_lack=Lacking.ALL if give_up else Lacking.SOME)
 
 
 class Walk:
-    """The walk over one database's secrets, as often as it takes."""
+    """Re-encrypts a database's secrets in as many passes as needed."""
 
     def __init__(self, store: Reencryption, lost: list[Mark], tell: Tell, batch: int = BATCH) -> None:
         self._store = store
@@ -100,8 +101,10 @@ class Walk:
         self._sealed_anew = 0
 
     async def run(self, *, give_up: bool = False) -> Reencrypted:
-        """Walk until nothing is left to do. Raises `CannotRun` if others go on sealing under an older key, and
-        `KeysRetired`."""
+        """Repeat until no secret uses an older key.
+
+        Raise `CannotRun` if other processes keep encrypting with one. May also raise `KeysRetired`.
+        """
         total = await self._store.remaining()
         for _ in range(MOST_WALKS):
             unreadable = await self._once(total)
@@ -117,12 +120,12 @@ class Walk:
                     given_up=len(given_up),
                 )
         raise CannotRun(
-            "others go on sealing secrets under another key: restart every gateway and dispatcher with the newest key"
-            " first in RELAY_SECRET_KEYS, then run this again"
+            "Other processes are still encrypting secrets with another key. Restart every gateway and "
+            "dispatcher with the newest key first in RELAY_SECRET_KEYS, then run this command again."
         )
 
     async def _once(self, total: int) -> list[UUID]:
-        """Bring all under the newest key; answers the ids of those that no key opens."""
+        """Re-encrypt all secrets once. Return the ids of those that no key can decrypt."""
         unreadable: list[UUID] = []
         last: UUID | None = FIRST
         done = 0

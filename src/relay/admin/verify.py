@@ -1,11 +1,10 @@
-"""The verification: one walk over the whole journal, and over everything that is owed for it.
+"""Verify the whole journal and its receipts and deliveries (`relay verify`).
 
-Owns the way and its pace: first the positions of each partition, up to where its head stood at the start; then
-everything by id, day by day and in both directions at once (events without receipts, receipts without events,
-deliveries without either); then the idempotency keys. Invariants: it is right while the system lives, since every
-question is answered as of one moment and asks only for what had been settled; what looks wrong is asked for again, at
-another moment, before it counts; no more than a window of rows is held at once; and what is interrupted leaves nothing
-behind.
+The scan first checks each partition's positions, up to the head at the start of the run. It then matches events,
+receipts and deliveries by id, one day at a time, and finally checks the idempotency keys.
+
+It is safe on a live system. Each query reads one snapshot of settled rows, and a violation counts only if a second
+query confirms it. Only one window of rows is in memory, and an interrupted scan leaves nothing behind.
 """
 
 from __future__ import annotations
@@ -27,13 +26,13 @@ from relay.store.db.migrate import check_migrated
 from relay.store.journal.verify import Extent, KeyPlace, Keys, Positions, Records, Strays, Verifying
 
 STATEMENT_SECONDS = 60.0
-"""How long one question may take. It takes a quarter of a second, unless the database is in trouble."""
+"""The timeout for one query, which normally takes a quarter of a second."""
 
 POSITIONS_WINDOW = 20_000
 KEYS_WINDOW = 5_000
 
 Tell = Callable[[int, int], None]
-"""Is told how many steps are done, and of how many."""
+"""Receives the number of completed steps and the total."""
 
 
 Answer = TypeVar("Answer", Strays, Positions, Records, Keys)
@@ -41,7 +40,7 @@ Answer = TypeVar("Answer", Strays, Positions, Records, Keys)
 
 @dataclass(slots=True)
 class Pace:
-    """How many rows to ask for at once: so many that an answer takes a moment, however large they are."""
+    """The number of rows per query, adjusted to keep queries short regardless of row size."""
 
     window: int = 256
     least: int = 16
@@ -50,7 +49,7 @@ class Pace:
     long_seconds: float = 0.3
 
     def took(self, seconds: float) -> None:
-        """Learn how long a window took."""
+        """Adjust the window size, given the duration of the last query."""
         if seconds < self.short_seconds:
             self.window = min(self.window * 2, self.most)
         elif seconds > self.long_seconds:
@@ -59,7 +58,7 @@ class Pace:
 
 @dataclass(slots=True)
 class _Steps:
-    """How far the walk has come: each event is met twice, by its position and by its id."""
+    """The scan's progress. Each event counts twice: once by position and once by id."""
 
     total: int
     tell: Tell
@@ -71,7 +70,7 @@ class _Steps:
 
 
 class Walk:
-    """One walk. `clock` gives seconds, and only their differences matter."""
+    """One verification run. `clock` is a monotonic clock in seconds."""
 
     def __init__(self, store: Verifying, *, clock: Callable[[], float], tell: Tell, pace: Pace | None = None) -> None:
         self._store = store
@@ -81,7 +80,7 @@ class Walk:
         self._account = Account()
 
     async def run(self) -> Verification:
-        """Walk to the end; answers what was found. Raises `StoreUnavailable`."""
+        """Run the scan and return the report. May raise `StoreUnavailable`."""
         extent = await self._store.extent()
         steps = _Steps(2 * extent.positions, self._tell)
         self._account.add((await _confirmed(self._store.strays)).faults)
@@ -114,7 +113,7 @@ class Walk:
         return account
 
     async def _records(self, extent: Extent, steps: _Steps) -> None:
-        """Everything by id, as far as there was anything at the start; each day for itself, as the journal has them."""
+        """Check by id all records that existed at the start, one daily partition at a time."""
         day: date | None = date.min
         while day is not None and (day := await self._store.next_day(day)) is not None:
             strays = await _confirmed(partial(self._store.events_of_other_days, day))
@@ -145,7 +144,7 @@ class Walk:
 
 
 async def _confirmed(ask: Callable[[], Awaitable[Answer]]) -> Answer:
-    """An answer; if it tells of faults, another one of a later moment, with those that both tell of."""
+    """Run the query. If it finds violations, run it again and keep only those found both times."""
     seen = await ask()
     if not seen.faults:
         return seen
@@ -155,9 +154,9 @@ async def _confirmed(ask: Callable[[], Awaitable[Answer]]) -> Answer:
 
 
 async def verify(installation: Installation, tell: Tell, note: Callable[[str], None]) -> Verification:
-    """Verify an installation's database, and write down what was found. Raises `CannotRun`.
+    """Verify the database and store the result. May raise `CannotRun`.
 
-    It may be in use: one connection reads, a window at a time. On a standby nothing is written, and `note` is told.
+    The scan uses one connection. On a standby the result cannot be stored, and `warn` is called instead.
     """
     async with installation.database("relay verify", 1, within=STATEMENT_SECONDS) as database:
         try:
@@ -176,4 +175,4 @@ async def _keep(store: Verifying, found: Verification, note: Callable[[str], Non
     try:
         await store.keep(found)
     except CannotWrite as fault:
-        note(f"the gauge of unaccounted deliveries keeps its value: {one_line(fault)}")
+        note(f"The gauge of unaccounted deliveries was not updated: {one_line(fault)}")

@@ -1,7 +1,6 @@
-"""What is wrong with an installation, as far as it can be seen from here.
+"""Diagnose an installation from this machine (`relay doctor`).
 
-Owns the order of the checks; each is in the module of what it looks at. Invariant: they run side by side, each within
-its bound, and none changes anything.
+The checks run concurrently, each with a timeout, and change nothing.
 """
 
 from __future__ import annotations
@@ -28,10 +27,10 @@ __all__ = ["Finding", "Findings", "Level", "examine", "fault"]
 async def examine(
     settings: Settings, *, endpoint: str | None, is_here: bool, verify: ssl.SSLContext | bool = True
 ) -> Findings:
-    """Every finding, in a fixed order. `is_here`: RELAY_URL leads to this machine, so no proxy is asked for it.
-    `verify`: who is believed there.
+    """Run all checks and return their findings in a fixed order.
 
-    The loop's threads are from then on such as nobody waits for in the end.
+    `is_local` means that RELAY_URL points to this machine, so no proxy is used. `verify` configures TLS verification
+    for that URL. This replaces the event loop's default executor with one that uses daemon threads.
     """
     asyncio.get_running_loop().set_default_executor(LeftAlone())
     gateway = asyncio.create_task(_gateway(settings, trust_env=not is_here, verify=verify), name="gateway")
@@ -73,9 +72,11 @@ async def _gateway(settings: Settings, *, trust_env: bool, verify: ssl.SSLContex
         async with asyncio.timeout(CHECK_SECONDS):
             return await examine_gateway(settings.url, trust_env=trust_env, verify=verify)
     except TimeoutError:
-        late = fault("gateway", f"nothing answers at {settings.url} within {CHECK_SECONDS:g} s: look at its log")
+        late = fault("gateway", f"No response from {settings.url} within {CHECK_SECONDS:g} s. Check the gateway's log.")
         return GatewayFound((late,), answered=False)
 
 
 async def _in_thread(check: str, work: Callable[[], Findings]) -> Findings:
-    return await bounded(check, asyncio.to_thread(work), "the machine is overloaded, or its file system hangs")
+    return await bounded(
+        check, asyncio.to_thread(work), "The machine is overloaded, or its file system is not responding."
+    )

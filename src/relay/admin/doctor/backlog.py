@@ -1,8 +1,6 @@
-"""The examination of what waits for a person although all works: disabled endpoints, open breakers, dead letters, and
-what should be gone and is not.
+"""Check for disabled endpoints, open circuit breakers, dead letters and overdue retention.
 
-Owns these notes. Invariant: each is a warning, for what they tell of is a receiver's doing, or that of whoever keeps a
-table in use.
+These are warnings, because their cause is a receiver or a long-running transaction and Relay itself works.
 """
 
 from __future__ import annotations
@@ -16,11 +14,11 @@ from relay.store.db.inspection import Examination
 from relay.store.maintenance.retention import Overdue, Retention, Windows
 
 MOST = 20
-"""So many endpoints of a kind are named."""
+"""The maximum number of endpoints to name per check."""
 
 
 async def examine_standing(database: Database, windows: Windows) -> Findings:
-    """What a person may want to look at."""
+    """Report conditions that need an operator's attention."""
     examination = Examination(database)
     try:
         disabled = await examination.disabled(MOST + 1)
@@ -31,19 +29,20 @@ async def examine_standing(database: Database, windows: Windows) -> Findings:
         return (fault("standing", " ".join(str(away).split())),)
     notes = [
         warning(
-            f"endpoint {name}", f"disabled ({reason}): mend that, then `relay endpoints resume {shlex.quote(name)}`"
+            f"endpoint {name}",
+            f"Disabled ({reason}). Fix the cause, then run `relay endpoints resume {shlex.quote(name)}`.",
         )
         for name, reason in disabled[:MOST]
     ]
     if len(disabled) > MOST:
-        notes.append(warning("endpoints", "more are disabled: `relay endpoints list` shows them"))
+        notes.append(warning("endpoints", "More endpoints are disabled. Run `relay endpoints list` to see them."))
     if breakers:
         names = ", ".join(breakers[:MOST]) + (", …" if len(breakers) > MOST else "")
         notes.append(
-            warning("breakers", f"open, as attempts kept failing, for {names}: `relay endpoints show` says until when")
+            warning("breakers", f"Open after repeated failures: {names}. Run `relay endpoints show` to see until when.")
         )
     if dead:
-        notes.append(warning("dead letters", f"{dead} wait for a person: `relay dlq list` shows them"))
+        notes.append(warning("dead letters", f"{dead} in the dead-letter queue. See `relay dlq list`."))
     if overdue.attempts or overdue.events or overdue.unswept:
         notes.append(_behind(overdue))
     return tuple(notes)
@@ -53,11 +52,13 @@ def _behind(overdue: Overdue) -> Finding:
     told = (
         (overdue.attempts, "of attempts"),
         (overdue.events, "of events"),
-        (overdue.unswept, "whose receipts are left over"),
+        (overdue.unswept, "of leftover receipts"),
     )
     days = ", ".join(f"{count} {what}" for count, what in told if count)
     return warning(
         "retention",
-        f"days that should have gone a day ago: {days}; a dispatcher must run, and whoever has the tables in use for"
-        " long keeps it from its work (docs/retention.md)",
+        (
+            f"Days of data more than a day past retention: {days}. Check that a dispatcher is running and that no "
+            "long transaction is using the tables (docs/retention.md)."
+        ),
     )

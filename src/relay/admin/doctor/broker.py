@@ -1,7 +1,4 @@
-"""The examination of the broker, where the settings name one.
-
-Owns this check. Invariant: nothing is written there, and no consumer is made.
-"""
+"""Check the broker, if one is configured, without writing to it or creating a consumer."""
 
 from __future__ import annotations
 
@@ -15,14 +12,16 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.queue.deliveries import Queue
 
 MOST_COMPARED = 200
-"""Messages that are looked into for deliveries of others."""
+"""The maximum number of messages to scan for another installation's deliveries."""
 
-_LATE = "look at the server, or at the Sentinels, and at the network between; deliveries are polled for meanwhile"
+_LATE = "Check the server, the Sentinels and the network. Dispatchers poll for deliveries in the meantime."
 
 
 async def examine_broker(settings: Settings) -> Findings:
-    """Whether the broker answers, is new enough, takes writes, and keeps what it is given. A url that cannot be used is
-    told of as a setting."""
+    """Check that the broker responds, is recent enough, accepts writes and does not evict keys.
+
+    The `settings` check reports an invalid URL.
+    """
     try:
         address = broker_address(settings)
     except SettingsError:
@@ -31,8 +30,7 @@ async def examine_broker(settings: Settings) -> Findings:
 
 
 async def examine_strangers(settings: Settings, database: Database) -> Findings:
-    """Whether what the broker holds at this moment is of this installation; nothing is said where it is, or where the
-    broker is away, which is told already."""
+    """Warn if the stream contains deliveries that are not in this database. `diagnose_broker` reports an outage."""
     try:
         address = broker_address(settings)
     except SettingsError:
@@ -51,9 +49,9 @@ async def _compare(address: Address, database: Database) -> Findings:
         await broker.close()
     if not strangers:
         return ()
-    what = f"{len(strangers)} of {len(held)} deliveries that {address.shown} names are not in this database"
-    why = "another installation uses the same stream, and deliveries of both are late"
-    return (warning("broker", f"{what}: {why}; give each a database (/1) or a stream (?stream=NAME) of its own"),)
+    what = f"{len(strangers)} of {len(held)} deliveries in {address.shown} are not in this database"
+    why = "Another installation uses the same stream, which delays the deliveries of both"
+    return (warning("broker", f"{what}. {why}. Give each its own Redis database (/1) or stream (?stream=NAME)."),)
 
 
 async def _examine(address: Address) -> Findings:
@@ -62,16 +60,14 @@ async def _examine(address: Address) -> Findings:
         facts = await broker.facts()
         standing = await broker.standing()
     except BrokerUnavailable as trouble:
-        return (fault("broker", f"{trouble}; deliveries are polled for meanwhile"),)
+        return (fault("broker", f"{str(trouble).rstrip('.')}. Dispatchers poll for deliveries in the meantime."),)
     finally:
         await broker.close()
     if facts.is_replica:
         where = f"{facts.server} at {address.shown}"
-        return (
-            fault("broker", f"{where} is a replica, which takes no writes: RELAY_BROKER_URL must name the primary"),
-        )
+        return (fault("broker", f"{where} is a read-only replica. Set RELAY_BROKER_URL to the primary."),)
     if facts.memory_bound and facts.eviction != "noeviction":
-        lost = f"{facts.server} at {address.shown} evicts what it likes ({facts.eviction})"
-        return (warning("broker", f"{lost}: set maxmemory-policy noeviction, or what is announced is lost at times"),)
+        lost = f"{facts.server} at {address.shown} may evict keys ({facts.eviction})"
+        return (warning("broker", f"{lost}. Set `maxmemory-policy noeviction` to avoid losing messages."),)
     held = f"{standing.unread} unread and {standing.pending} pending messages"
     return (ok("broker", f"{facts.server} at {address.shown}: {held}"),)

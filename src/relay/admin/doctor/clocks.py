@@ -1,7 +1,4 @@
-"""Whether two clocks agree well enough.
-
-Owns the tolerance. What is known of the other clock is an interval, and only what that cannot explain is a difference.
-"""
+"""Check for clock skew. The remote time is known only as an interval, and only skew beyond that interval counts."""
 
 from __future__ import annotations
 
@@ -10,17 +7,16 @@ from datetime import datetime
 from relay.admin.doctor.findings import Finding, ok, warning
 
 TOLERANCE_SECONDS = 2.0
-"""Signatures are judged by clocks, within 300 seconds; a machine that keeps its time is off by milliseconds."""
+"""Signatures tolerate 300 seconds of skew, but a synchronized clock is off by only milliseconds."""
 
 
 def compare(whose: str, theirs: tuple[datetime, datetime], asked: datetime, answered: datetime) -> Finding:
-    """Compare our clock, when we asked and had the answer, with the two instants between which that of the database or
-    the gateway stood then."""
+    """Compare the local times of a request and its response with the earliest and latest possible remote time."""
     check = f"{whose} clock"
     earliest, latest = theirs
     ahead = (earliest - answered).total_seconds()
     behind = (asked - latest).total_seconds()
     if max(ahead, behind) <= TOLERANCE_SECONDS:
-        return ok(check, f"the {whose} and this machine agree")
+        return ok(check, f"In sync with this machine (within {TOLERANCE_SECONDS:g} s)")
     direction = f"{ahead:.0f} s ahead of" if ahead > behind else f"{behind:.0f} s behind"
-    return warning(check, f"the {whose} is {direction} this machine: have both keep their time by NTP")
+    return warning(check, f"The {whose} is {direction} this machine. Synchronize both clocks with NTP.")

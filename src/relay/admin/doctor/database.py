@@ -1,7 +1,6 @@
-"""The examination of the database: whether it answers, what it is, our role, its shape, its keys, who works on it.
+"""Check the database: connectivity, version, role, schema, encryption keys, quorum and dispatchers.
 
-Owns these checks. Invariant: nothing is written, and what needs an answer of the server is not asked of one that is
-away.
+The checks write nothing. They are skipped if the server is unreachable.
 """
 
 from __future__ import annotations
@@ -29,30 +28,33 @@ CONNECTIONS = 5
 CONNECT_SECONDS = 5.0
 STATEMENT_SECONDS = 5.0
 LOOK_SECONDS = 2.0
-"""After how long it is looked who holds up these checks themselves, if they have not ended: before that, too."""
+"""How long to wait for the other checks before looking for locks, so that a lock that blocks them is found too."""
 
 SILENT_SECONDS = 30.0
-"""After how long without a report `/readyz` misses the dispatchers."""
+"""The heartbeat age at which `/readyz` reports that no dispatcher is running."""
 
-_LATE = "look at the server's load and its log, and at the network between"
+_LATE = "Check the server's load, its log and the network."
 
 
 async def examine_database(
     settings: Settings, elsewhere: Callable[[], Awaitable[bool]], further: Callable[[Database], Awaitable[Findings]]
 ) -> Findings:
-    """All about the database. `elsewhere`: whether a Relay answers that is on another machine; then a database that is
-    not named here is no fault. `further` examines what is in a database that is as it should be."""
+    """Run all database checks.
+
+    A missing database configuration is only a warning if `is_remote` finds Relay running on another machine.
+    `diagnose_contents` runs only if the schema is current.
+    """
     try:
         installation = find(settings)
     except (CannotRun, SettingsError) as trouble:
         if settings.database_url is None and await elsewhere():
-            return (warning("database", f"not examined, as Relay runs elsewhere ({trouble})"),)
+            return (warning("database", f"Not checked, because Relay runs on another machine. {trouble}"),)
         return (fault("database", str(trouble)),)
     try:
         async with asyncio.timeout(CONNECT_SECONDS):
             database = await installation.open("relay doctor", CONNECTIONS, within=STATEMENT_SECONDS)
     except TimeoutError:
-        return (fault("database", f"no connection within {CONNECT_SECONDS:g} s: {_LATE}"),)
+        return (fault("database", f"Cannot connect within {CONNECT_SECONDS:g} s. {_LATE}"),)
     except CannotRun as trouble:
         return (fault("database", str(trouble)),)
     try:
@@ -82,14 +84,14 @@ async def _examine(
         bounded("pooler", _pooler(database, installation), _LATE),
         further(database),
     )
-    # a lock that Relay waits for is one that these wait for as well
+    # A lock that blocks Relay also blocks these checks.
     await asyncio.wait([rest], timeout=LOOK_SECONDS)
     held = await bounded("locks", _told(examine_locks(database)), _LATE)
     return (*about, *held, *(finding for findings in await rest for finding in findings))
 
 
 async def _told(check: Awaitable[Findings]) -> Findings:
-    """What the check finds; a database that went away meanwhile is a finding, too."""
+    """Run a check, and turn a database outage into a finding."""
     try:
         return await check
     except StoreUnavailable as away:
@@ -106,30 +108,32 @@ async def _server(database: Database) -> Findings:
 
 def _version(version: str, major: int) -> Findings:
     if major < OLDEST_SUPPORTED:
-        return (fault("database", f"PostgreSQL {version} is too old: upgrade it to {OLDEST_SUPPORTED} or newer"),)
-    return (ok("database", f"PostgreSQL {version} answers"),)
+        return (fault("database", f"PostgreSQL {version} is too old. Upgrade to {OLDEST_SUPPORTED} or later."),)
+    return (ok("database", f"PostgreSQL {version} is reachable"),)
 
 
 def _role(role: str, may_create: bool) -> Finding:
     if not may_create:
-        return fault("role", f"{role} may create no table: ALTER DATABASE name OWNER TO {role}")
-    return ok("role", f"{role} may create tables")
+        return fault("role", f"{role} cannot create tables. Run `ALTER DATABASE name OWNER TO {role}`.")
+    return ok("role", f"{role} can create tables")
 
 
 async def _schema(database: Database) -> Findings:
     foreign = await Examination(database).tables_of_others()
     if foreign:
         names = ", ".join(foreign[:3]) + (", …" if len(foreign) > 3 else "")
-        return (fault("schema", f"the role does not own {names}: ALTER TABLE … OWNER TO it, or connect as the owner"),)
+        return (
+            fault("schema", f"The role does not own {names}. Run `ALTER TABLE … OWNER TO`, or connect as the owner."),
+        )
     try:
         await check_migrated(database)
     except NotMigrated as missing:
         return (fault("schema", str(missing)),)
-    return (ok("schema", "the database is as this version wants it"),)
+    return (ok("schema", "Up to date"),)
 
 
 async def _pooler(database: Database, installation: Installation) -> Findings:
-    """Only where there is one."""
+    """Check the connection pooler, if one is configured."""
     if installation.pooler is None:
         return ()
     try:
@@ -137,7 +141,7 @@ async def _pooler(database: Database, installation: Installation) -> Findings:
             await check_pooler(installation, database, pooled)
     except CannotRun as trouble:
         return (fault("pooler", str(trouble)),)
-    return (ok("pooler", "RELAY_API_POOLER_URL leads to the same database"),)
+    return (ok("pooler", "RELAY_API_POOLER_URL points to the same database"),)
 
 
 async def _keys(database: Database, installation: Installation) -> Findings:
@@ -148,7 +152,7 @@ async def _keys(database: Database, installation: Installation) -> Findings:
         return (fault("keys", str(other)),)
     if notes := await key_notes(database, vault, ask=True):
         return tuple(warning("keys", note) for note in notes)
-    return (ok("keys", "the secret keys are the installation's" if sealed else "no secret was sealed yet"),)
+    return (ok("keys", "The encryption keys match the database" if sealed else "No secrets are encrypted yet"),)
 
 
 async def _quorum(database: Database, quorum: int) -> Findings:
@@ -160,16 +164,16 @@ async def _quorum(database: Database, quorum: int) -> Findings:
     if unused is not None:
         return (warning("quorum", unused),)
     if quorum == 1:
-        return (ok("quorum", "a 202 waits for the disk of one server"),)
+        return (ok("quorum", "A 202 waits for the disk of one server"),)
     if sight.streaming < quorum - 1:
         return (fault("quorum", sight.missing(quorum)),)
-    return (ok("quorum", f"a 202 waits for {quorum} of {1 + len(sight.listed.names)} servers"),)
+    return (ok("quorum", f"A 202 waits for {quorum} of {1 + len(sight.listed.names)} servers"),)
 
 
 async def _dispatcher(database: Database) -> Findings:
     ago = await Health(database).seconds_since(DISPATCHER)
     if ago is None:
-        return (fault("dispatcher", "none has ever reported: start one with `relay dispatcher`"),)
+        return (fault("dispatcher", "No dispatcher has ever sent a heartbeat. Start one with `relay dispatcher`."),)
     if ago > SILENT_SECONDS:
-        return (fault("dispatcher", f"none has reported for {ago:.0f} s: look at its log, or start one"),)
-    return (ok("dispatcher", f"one reported {max(ago, 0.0):.0f} s ago"),)
+        return (fault("dispatcher", f"No heartbeat for {ago:.0f} s. Check the dispatcher's log, or start one."),)
+    return (ok("dispatcher", f"Last heartbeat {max(ago, 0.0):.0f} s ago"),)

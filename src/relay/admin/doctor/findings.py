@@ -1,7 +1,4 @@
-"""What an examination finds, and how long one check may take.
-
-Owns the three levels. Invariant: a check ends within `CHECK_SECONDS`, and what it says is one line.
-"""
+"""The results of the doctor's checks, and the timeout that applies to each check."""
 
 from __future__ import annotations
 
@@ -16,7 +13,7 @@ CHECK_SECONDS = 5.0
 
 
 class Level(StrEnum):
-    """How it stands: all is well, somebody should look at it, or something does not work."""
+    """The severity of a finding: healthy, needs attention, or broken."""
 
     OK = "ok"
     WARNING = "warning"
@@ -25,7 +22,7 @@ class Level(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """What one check found. The text of what is not well says what to do."""
+    """The result of one check. The text is one line, and for a problem it says what to do."""
 
     check: str
     level: Level
@@ -36,27 +33,23 @@ Findings = tuple[Finding, ...]
 
 
 def ok(check: str, text: str) -> Finding:
-    """All is well."""
     return Finding(check, Level.OK, text)
 
 
 def warning(check: str, text: str) -> Finding:
-    """Somebody should look at it."""
     return Finding(check, Level.WARNING, text)
 
 
 def fault(check: str, text: str) -> Finding:
-    """It does not work."""
     return Finding(check, Level.FAULT, text)
 
 
 async def bounded(check: str, work: Coroutine[None, None, Findings], late: str) -> Findings:
-    """What the check finds, or that it took too long, with `late` as what to do then. Where it needs what cannot be
-    imported, that is the finding: of all commands, this one is to say so."""
+    """Run a check, and turn a timeout or an `ImportError` into a finding."""
     try:
         async with asyncio.timeout(CHECK_SECONDS):
             return await work
     except ImportError as missing:
         return (fault(check, cannot_import(missing)),)
     except TimeoutError:
-        return (fault(check, f"no answer within {CHECK_SECONDS:g} s: {late}"),)
+        return (fault(check, f"No response within {CHECK_SECONDS:g} s. {late}"),)

@@ -1,7 +1,4 @@
-"""The examination of the gateway: whether a Relay answers at RELAY_URL, and what it says of itself.
-
-Owns this one call.
-"""
+"""Check that a gateway responds at RELAY_URL and is ready."""
 
 from __future__ import annotations
 
@@ -17,23 +14,22 @@ from relay.admin.doctor.clocks import compare
 from relay.admin.doctor.findings import Finding, Findings, fault, ok, warning
 
 ANSWER_SECONDS = 4.0
-"""Less than a check may take: `/readyz` itself answers within two."""
+"""Shorter than the check's timeout, and longer than the two seconds that `/readyz` may take."""
 
 _GRAIN = timedelta(seconds=2)
-"""A `Date` header has whole seconds, and is renewed once a second."""
+"""The `Date` header has whole seconds and is refreshed once per second."""
 
 
 @dataclass(frozen=True, slots=True)
 class GatewayFound:
-    """The findings, and whether it is a Relay that answered."""
+    """The findings, and whether the response came from Relay."""
 
     findings: Findings
     answered: bool
 
 
 async def examine_gateway(url: str, *, trust_env: bool, verify: ssl.SSLContext | bool = True) -> GatewayFound:
-    """Ask the gateway whether it is ready. A proxy of the environment is used if `trust_env`; its certificate is to be
-    one that `verify` believes."""
+    """Request `/readyz`. `trust_env` enables proxy environment variables, and `verify` configures TLS verification."""
     asked = datetime.now(UTC)
     try:
         async with httpx.AsyncClient(
@@ -41,26 +37,24 @@ async def examine_gateway(url: str, *, trust_env: bool, verify: ssl.SSLContext |
         ) as http:
             response = await http.get(f"{url.rstrip('/')}/readyz")
     except httpx.TimeoutException:
-        return _failed(f"nothing answers at {url} within {ANSWER_SECONDS:g} s: look at its log")
+        return _failed(f"No response from {url} within {ANSWER_SECONDS:g} s. Check the gateway's log.")
     except httpx.HTTPError as trouble:
         if (distrust := _distrust(trouble)) is not None:
             return _failed(
-                f"the certificate that {url} shows is not believed ({distrust}): set SSL_CERT_FILE to a file with that"
-                " of its authority, or RELAY_URL to a name that it has"
+                f"The certificate of {url} is not trusted ({distrust}). Set SSL_CERT_FILE to its certificate "
+                "authority, or use a hostname from the certificate in RELAY_URL."
             )
         why = " ".join(str(trouble).split()) or type(trouble).__name__
-        return _failed(
-            f"nothing answers at {url} ({why}): start it with `relay up` or `relay gateway`, or set RELAY_URL"
-        )
+        return _failed(f"Cannot connect to {url} ({why}). Run `relay up` or `relay gateway`, or set RELAY_URL.")
     answered = datetime.now(UTC)
     checks = _checks(response)
     if checks is None:
-        return _failed(f"what answers at {url} is no Relay (it says {response.status_code}): set RELAY_URL")
+        return _failed(f"The server at {url} is not Relay (status {response.status_code}). Check RELAY_URL.")
     return GatewayFound((*_told(url, checks), *_clock(response, asked, answered)), answered=True)
 
 
 def _distrust(trouble: BaseException | None) -> str | None:
-    """Why a certificate is not believed; None if something else is the matter."""
+    """Return the reason that certificate verification failed, or None for any other error."""
     while trouble is not None:
         if isinstance(trouble, ssl.SSLCertVerificationError):
             return str(trouble.verify_message).rstrip(".")
@@ -73,7 +67,7 @@ def _failed(text: str) -> GatewayFound:
 
 
 def _checks(response: httpx.Response) -> Mapping[str, str] | None:
-    """The checks of `/readyz`; None if it is something else that answered."""
+    """Return the checks in a `/readyz` response, or None if the response is not from Relay."""
     try:
         document = response.json()
     except ValueError:
@@ -86,8 +80,8 @@ def _told(url: str, checks: Mapping[str, str]) -> Findings:
     bad = {name: said for name, said in checks.items() if said != "ok"}
     if not bad:
         return (ok("gateway", f"Relay at {url} is ready"),)
-    if "database" in bad:  # whatever else is told follows from it
-        return (fault("gateway", f"its database: {bad['database']}"),)
+    if "database" in bad:  # The other failures follow from this one.
+        return (fault("gateway", f"database: {bad['database']}"),)
     return tuple(fault("gateway", f"{name}: {said}") for name, said in bad.items())
 
 
@@ -95,5 +89,5 @@ def _clock(response: httpx.Response, asked: datetime, answered: datetime) -> tup
     try:
         theirs = parsedate_to_datetime(response.headers["date"])
     except (KeyError, ValueError):
-        return (warning("gateway clock", "the gateway's answer has no date: something between removed it"),)
+        return (warning("gateway clock", "The response has no Date header. A proxy may have removed it."),)
     return (compare("gateway", (theirs, theirs + _GRAIN), asked, answered),)

@@ -1,7 +1,4 @@
-"""The examination of the receivers: whether each active endpoint could be reached from here.
-
-Owns which ones are looked at. Nothing is sent to them.
-"""
+"""Check that each active endpoint is reachable from this machine, without sending it a request."""
 
 from __future__ import annotations
 
@@ -29,10 +26,10 @@ from relay.transports.chat import Platforms
 from relay.transports.registry import shown_url
 
 LOOK_SECONDS = 4.0
-"""How long one may take, whatever deliveries may."""
+"""The connect timeout for one endpoint, even if deliveries have a longer one."""
 
 MOST = 200
-"""So many endpoints are looked at, all at once."""
+"""The maximum number of endpoints to check. They are checked concurrently."""
 
 
 _OF_POLICY = (
@@ -50,10 +47,10 @@ async def _nobody() -> bool:
 async def examine_receivers(
     database: Database, settings: Settings, endpoint: str | None, answers: Callable[[], Awaitable[bool]] = _nobody
 ) -> Findings:
-    """Look at the active endpoints, or at the one that is named, by name or id.
+    """Check all active endpoints, or the one with the given name or id.
 
-    `answers`: whether a Relay runs. It has accepted these endpoints; where it does and this shell sets nothing of the
-    egress policy, what that policy refuses is told in one warning, as Relay may well run by other settings.
+    A running Relay may use different egress settings than this shell. If `is_relay_running` and this shell sets none,
+    endpoints that the default policy rejects produce a single warning.
     """
     examination = Examination(database)
     try:
@@ -69,7 +66,9 @@ async def examine_receivers(
     refused = await asyncio.to_thread(_refused, judged, settings) if _says_nothing(settings) and await answers() else ()
     looked = await _look(tuple(each for each in judged if each not in refused), settings)
     left = (
-        () if len(found) <= MOST else (warning("endpoints", f"only {MOST} were looked at: name others by --endpoint"),)
+        ()
+        if len(found) <= MOST
+        else (warning("endpoints", f"Only {MOST} were checked. Use --endpoint to check another."),)
     )
     return (*_other_settings(refused), *looked, *left)
 
@@ -79,7 +78,7 @@ def _says_nothing(settings: Settings) -> bool:
 
 
 def _refused(endpoints: tuple[Reachable, ...], settings: Settings) -> tuple[Reachable, ...]:
-    """Those whose urls the policy of these settings refuses, whatever their names lead to."""
+    """Return the endpoints whose URLs the egress policy rejects before DNS resolution."""
     policy, platforms = policy_of(settings), platforms_of(settings)
     return tuple(each for each in endpoints if isinstance(check_url(policy, _server(each, platforms)), Refusal))
 
@@ -89,17 +88,18 @@ def _other_settings(refused: tuple[Reachable, ...]) -> Findings:
         return ()
     which = f"{len(refused)} active endpoint{'s' if len(refused) > 1 else ''} ({refused[0].name}"
     text = (
-        f"{which}{', …' if len(refused) > 1 else ''}) would be refused by this shell's settings, and the Relay that"
-        f" runs has accepted them: if it runs by others (`relay up --dev`, `make run`), set here what it has of"
-        f" {', '.join(_OF_POLICY)}; if it runs by these, what they are owed becomes dead letters, `refused`"
+        f"{which}{', …' if len(refused) > 1 else ''}) would be rejected by this shell's egress settings, but "
+        "the running Relay accepted them. If it uses other settings (`relay up --dev`, `make run`), set the "
+        f"same values here for {', '.join(_OF_POLICY)}. Otherwise their deliveries become dead letters with "
+        "the reason `refused`."
     )
     return (warning("egress", text),)
 
 
 def _none(endpoint: str | None) -> Finding:
     if endpoint is None:
-        return ok("endpoints", "none is active")
-    return fault("endpoints", f"none is called {endpoint!r}: `relay endpoints list` shows them")
+        return ok("endpoints", "No active endpoints")
+    return fault("endpoints", f"No endpoint is named {endpoint!r}. See `relay endpoints list`.")
 
 
 def _id(text: str) -> UUID | None:
@@ -119,7 +119,7 @@ async def _look(endpoints: tuple[Reachable, ...], settings: Settings) -> Finding
             on_fault=tell_of_bug,
         )
     except NoAuthorities:
-        return ()  # told by another check
+        return ()  # The `authorities` check reports this.
     try:
         platforms = platforms_of(settings)
         return tuple(await asyncio.gather(*(_judge(probe, each.name, _server(each, platforms)) for each in endpoints)))
@@ -128,7 +128,7 @@ async def _look(endpoints: tuple[Reachable, ...], settings: Settings) -> Finding
 
 
 def _server(endpoint: Reachable, platforms: Platforms) -> str:
-    """Where an endpoint's requests go."""
+    """Return the URL that the endpoint's requests are sent to."""
     if endpoint.transport not in CHAT_TRANSPORTS:
         return endpoint.url
     chat = read_chat(endpoint.transport, endpoint.url)
@@ -139,15 +139,17 @@ async def _judge(probe: Probe, name: str, url: str) -> Finding:
     trouble = await probe.look(url)
     check = f"endpoint {name}"
     if trouble is None:
-        return ok(check, f"{_place(url)} can be reached")
+        return ok(check, f"{_place(url)} is reachable")
     return fault(check, f"{_place(url)}: {trouble}")
 
 
 def _place(url: str) -> str:
-    """A url's host and port, which are not secret as its path and query may be. One that cannot be read, which nobody
-    would accept any more, is not shown: what stands where is unknown."""
+    """Return a URL's host and port, omitting the path and query, which may hold secrets.
+
+    An invalid URL is hidden entirely, because its secret parts cannot be identified.
+    """
     target = read_target(url)
     if isinstance(target, Refusal):
-        return "its url"
+        return "The endpoint's URL"
     host = f"[{target.host}]" if ":" in target.host else target.host
     return f"{host}:{target.port}"

@@ -1,6 +1,6 @@
-"""The examination of who is connected to the database: whether all may open what they may, and who holds up whom.
+"""Check the database's connection limit and the locks that block Relay.
 
-Owns these checks. Invariant: a process is counted by connections of which each has one, so none is counted twice.
+Workers are counted by connections that each opens exactly once.
 """
 
 from __future__ import annotations
@@ -15,14 +15,14 @@ from relay.store.maintenance.health import Health
 from relay.store.replication.barrier import NAME as BARRIER
 
 HELD_SECONDS = 1.0
-"""How long a statement waits for a lock until that is worth a word: Relay's own keep each other for far less."""
+"""The shortest lock wait to report. Relay's own statements block each other for far less."""
 
 _ONE_OF_EACH_GATEWAY = ("relay gateway wake-ups", "relay gateway checks", BARRIER)
 _ONE_OF_EACH_DISPATCHER = ("relay dispatcher wake-ups", "relay dispatcher claims")
 
 
 async def examine_connections(database: Database, settings: Settings) -> Findings:
-    """Whether the server lets all be connected: those that this machine would start, and those that are there."""
+    """Check that the server allows enough connections for this machine's workers and for those already connected."""
     here = of_everything(settings)
     try:
         await check_connections(database, here, settings)
@@ -35,26 +35,30 @@ async def examine_connections(database: Database, settings: Settings) -> Finding
     allowed = await Health(database).connections_allowed()
     may = (gateways * of_gateways(settings) + dispatchers * of_dispatchers(settings)) // settings.workers
     there = (
-        f"{gateways} gateway and {dispatchers} dispatcher workers are connected now, and may open {may} by this"
-        " shell's RELAY_DATABASE_POOL"
+        f"{gateways} gateway and {dispatchers} dispatcher workers are connected and may open {may} connections "
+        "with this shell's RELAY_DATABASE_POOL"
     )
     if may > allowed.connections:
-        bound = f"the database allows {allowed.connections} by its {allowed.limit}: raise that"
+        bound = f"the database allows only {allowed.connections}. Raise its {allowed.limit}."
         return (warning("connections", f"{there}; {bound}"),)
-    ours = f"enough for the {here} of a gateway and a dispatcher with this shell's RELAY_WORKERS"
-    return (ok("connections", f"{ours}; {there}" if may else f"{ours}; none is connected now"),)
+    ours = f"Enough for the {here} connections of a gateway and a dispatcher with this shell's RELAY_WORKERS"
+    return (ok("connections", f"{ours}; {there}" if may else f"{ours}; no workers are connected"),)
 
 
 async def examine_locks(database: Database) -> Findings:
-    """Who holds what statements of Relay wait for; nothing where none waits."""
+    """Report the sessions that hold locks for which Relay's statements are waiting."""
     holders = await Examination(database).holders(HELD_SECONDS)
     return tuple(_held(holder) for holder in holders)
 
 
 def _held(holder: Holder) -> Finding:
-    who = f"pid {holder.pid}, user {holder.role or 'unknown'}" if holder.pid else "a prepared transaction"
+    who = f"Process {holder.pid} of user {holder.role or 'unknown'}" if holder.pid else "A prepared transaction"
     name = f" ({holder.name})" if holder.name else ""
-    began = "" if holder.began_ago is None else f", in a transaction that began {holder.began_ago:.0f} s ago"
-    waiting = f"{holder.waiters} of Relay's statements wait for it, since {holder.waiting_for:.0f} s"
-    end = f"let it end, or `select pg_terminate_backend({holder.pid})`" if holder.pid else "see pg_prepared_xacts"
-    return warning("locks", f"{who}{name} holds {holder.table or 'a row'}{began}; {waiting}: {end}")
+    began = "" if holder.began_ago is None else f" in a transaction that began {holder.began_ago:.0f} s ago"
+    waiting = f"It has blocked {holder.waiters} of Relay's statements for {holder.waiting_for:.0f} s"
+    end = (
+        f"Wait for it to finish, or run `select pg_terminate_backend({holder.pid})`"
+        if holder.pid
+        else "See pg_prepared_xacts"
+    )
+    return warning("locks", f"{who}{name} holds a lock on {holder.table or 'a row'}{began}. {waiting}. {end}.")

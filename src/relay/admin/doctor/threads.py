@@ -1,7 +1,7 @@
-"""The threads of an examination: for checks that block, and for the names that libraries look up.
+"""An executor for blocking checks and DNS lookups that may hang.
 
-Owns how they end. Invariant: nobody waits for one that hangs, neither the end of the loop nor that of the process. Both
-join the threads of an ordinary executor, and what was found would not be told before that.
+The event loop and the interpreter both join an ordinary executor's threads on exit, so one hung check would keep the
+findings from being printed.
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ T = TypeVar("T")
 
 
 class LeftAlone(ThreadPoolExecutor):
-    """A thread for each piece of work, which ends with the process at the latest.
+    """An executor that runs each call in its own daemon thread.
 
-    A pool in name: a loop takes nothing else as its default.
+    It subclasses `ThreadPoolExecutor` only because the event loop accepts no other default executor.
     """
 
     def submit(self, work: Callable[P, T], /, *args: P.args, **named: P.kwargs) -> Future[T]:
-        """Begin at once."""
+        """Start the call in a new thread."""
         future: Future[T] = Future()
 
         def run() -> None:
@@ -30,11 +30,11 @@ class LeftAlone(ThreadPoolExecutor):
                 return
             try:
                 future.set_result(work(*args, **named))
-            except BaseException as fault:  # noqa: BLE001 - it is raised where the work is waited for
+            except BaseException as fault:  # noqa: BLE001 - The future re-raises it.
                 future.set_exception(fault)
 
         Thread(target=run, name="check", daemon=True).start()
         return future
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """Nothing is waited for."""
+        """Return without waiting for any thread."""
