@@ -1,6 +1,5 @@
-"""The composition root: the one place that knows all rooms and where clocks, chance, sockets and pools are made.
+"""The composition root, which creates clocks, sockets and pools and wires the other packages together.
 
-Owns what a process is made of (`gateway`, `dispatcher`, `receiver`), how several processes are one service (`crew`,
-`worker`, `tether`), where the installation's database and keys are (`installation`), and `up`, which runs everything on
-one machine. It leaves words for a person to the commands. Invariant: whatever is started here is stopped here, in order
-and within a bound."""
+`gateway`, `dispatcher` and `receiver` are the worker programs. `service` runs a pool of one of them, and `up` runs
+everything on one machine. Everything started here is stopped here, in order and with a timeout.
+"""

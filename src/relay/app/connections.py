@@ -1,8 +1,7 @@
-"""How many database connections the processes may open together, and whether the server lets them.
+"""Calculate how many database connections the workers need, and check that the server allows them.
 
-Owns the arithmetic: each worker opens `RELAY_DATABASE_POOL` connections at the most, so the numbers of workers decide.
-Invariant: what `relay up` starts never asks its own server for more than that one gives, and nothing is started on a
-server that gives less than may be asked of it.
+Each worker opens at most `RELAY_DATABASE_POOL` connections. Relay does not start if the server allows fewer than its
+workers may open.
 """
 
 from __future__ import annotations
@@ -15,71 +14,71 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.maintenance.health import Health
 
 GATEWAY_OWN = 5
-"""Connections of a gateway that need sessions of their own, or must wait for no call to the API; what is left of
-`RELAY_DATABASE_POOL` is the API's, and goes through the pooler where there is one."""
+"""Gateway connections that need their own session or must not wait behind API requests. The API gets the rest of
+`RELAY_DATABASE_POOL`, through the pooler if there is one.
+"""
 
 LEAST = 100
-"""What an embedded server allows in any case: a service may be added beside it."""
+"""The embedded server's lowest `max_connections`, which leaves space for an additional service."""
 
 MOST = 2_000
-"""What an embedded server allows at the most. A connection is a process, and room for its locks is set aside."""
+"""The embedded server's highest `max_connections`. Each connection needs a process and memory for locks."""
 
 SPARE = 25
-"""For commands, for a look with psql, and for what PostgreSQL reserves."""
+"""Connections for CLI commands, psql and PostgreSQL's reserved slots."""
 
 
 def of_dispatchers(settings: Settings) -> int:
-    """How many connections to the server the dispatchers of one machine may have open."""
+    """Return the maximum number of connections from one machine's dispatchers."""
     return settings.workers * settings.database_pool
 
 
 def of_gateways(settings: Settings) -> int:
-    """How many connections to the server, and not to a pooler, the gateways of one machine may have open."""
+    """Return the maximum number of direct connections from one machine's gateways."""
     return settings.workers * (settings.database_pool if settings.api_pooler_url is None else GATEWAY_OWN)
 
 
 def of_everything(settings: Settings) -> int:
-    """How many connections to the server the workers of `relay up` may have open."""
+    """Return the maximum number of direct connections from the workers of `relay up`."""
     return of_gateways(settings) + of_dispatchers(settings)
 
 
 def of_server(settings: Settings) -> int:
-    """How many connections the embedded server allows. Raises `CannotRun` where that would be too many.
+    """Return `max_connections` for the embedded server. Raise `CannotRun` if it would be too high.
 
-    A quarter more than the workers may open: those of a worker that was killed in the middle of a statement stay for a
-    moment beside its successor's.
+    The result includes 25% headroom, because a killed worker's connections briefly overlap with its replacement's.
     """
     asked = of_everything(settings)
     allowed = max(LEAST, asked + asked // 4 + SPARE)
     if allowed > MOST:
         raise CannotRun(
-            f"{_asked(asked, settings)}; that is more than the embedded server can give:"
-            " lower one of them, or set DATABASE_URL to a server of your own"
+            f"{_asked(asked, settings)}, which is more than the embedded server supports. Lower one of these "
+            "settings, or set DATABASE_URL to an external server."
         )
     return allowed
 
 
 async def check_connections(database: Database, asked: int, settings: Settings) -> None:
-    """Raises `CannotRun` unless the server lets so many connections be open at once."""
+    """Raise `CannotRun` unless the server allows this many concurrent connections."""
     try:
         allowed = await Health(database).connections_allowed()
     except StoreUnavailable as fault:
         raise away(fault) from fault
     if asked > allowed.connections:
         raise CannotRun(
-            f"{_asked(asked, settings)}, and the database allows {allowed.connections} by its {allowed.limit}:"
-            " raise that, or lower one of them"
+            f"{_asked(asked, settings)}, but the database allows {allowed.connections}. Raise its "
+            f"{allowed.limit}, or lower one of these settings."
         )
 
 
 async def check_all_connections(installation: Installation, settings: Settings) -> None:
-    """Raises `CannotRun` unless the server lets all workers of `relay up` be connected."""
+    """Raise `CannotRun` unless the server allows the connections of all workers of `relay up`."""
     async with installation.database("relay up", 1) as database:
         await check_connections(database, of_everything(settings), settings)
 
 
 def _asked(connections: int, settings: Settings) -> str:
     return (
-        f"with RELAY_WORKERS at {settings.workers} and RELAY_DATABASE_POOL at {settings.database_pool},"
+        f"With RELAY_WORKERS at {settings.workers} and RELAY_DATABASE_POOL at {settings.database_pool},"
         f" {connections} database connections may be open at once"
     )

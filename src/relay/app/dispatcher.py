@@ -1,7 +1,6 @@
-"""The dispatcher worker: its pools, its sender, its listeners, put together and run.
+"""Build and run a dispatcher worker.
 
-Owns the wiring of one process and how its database connections are shared out. Invariant: the metrics are served until
-the last outcome is written.
+Metrics are served until the last outcome has been recorded.
 """
 
 from __future__ import annotations
@@ -61,19 +60,20 @@ NAME = "relay dispatcher"
 logger = logging.getLogger("relay")
 
 PROOF_SECONDS = 0.25
-"""How long a claimed batch waits for its proof at most: what is behind it waits, too, whatever senders may wait."""
+"""The longest that a claimed batch waits for quorum confirmation, because it also delays the batches behind it."""
 
 WORKING_SECONDS = 10.0
-"""How long one claim, one batch of outcomes, one heartbeat may take, many times what it does: a way to the database
-that has died without a word keeps deliveries waiting for so long and no longer."""
+"""The timeout for a claim, a batch of outcomes or a heartbeat. It limits how long a silently dropped database
+connection can delay deliveries.
+"""
 
 _LISTENING, _CLAIMING, _HOUSEKEEPING, _RETAINING, _ANNOUNCING = 1, 1, 2, 1, 1
-"""Connections for wake-ups, for the claimer, for housekeeping, of which the holder of the reporting lock keeps one,
-for what is no longer kept, and, in a fleet, for announcing.
-What is left of `RELAY_DATABASE_POOL` writes outcomes and reads endpoints."""
+"""Dedicated connections for wake-ups, claims, housekeeping (one of which holds the reporting lock), retention and
+publishing to the broker. The rest of `RELAY_DATABASE_POOL` records outcomes and reads endpoints.
+"""
 
 RETAINING_SECONDS = 900.0
-"""How long one step of the retention may take: a look at every event of a day, of which there may be many millions."""
+"""The timeout for one retention step, which may scan a whole day of many millions of events."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,7 +86,7 @@ class _Pools:
 
 
 async def run_dispatcher(work: Work) -> None:
-    """Dispatch until told to stop. Raises `CannotRun` if the database or its keys are not as needed."""
+    """Dispatch until asked to stop. Raise `CannotRun` if the database or the encryption keys are unusable."""
     installation = find(work.settings)
     world = ambient()
     async with _pools(installation, work.settings) as pools:
@@ -109,19 +109,18 @@ async def run_dispatcher(work: Work) -> None:
                 if trouble.subgroup(NoAuthorities) is None:
                     raise
                 raise CannotRun(
-                    "there is no file of certificate authorities, so no endpoint could be trusted:"
-                    " install the system's (package ca-certificates)"
+                    "No CA bundle was found, so endpoints cannot be verified. Install the ca-certificates package."
                 ) from trouble
 
 
 async def _settle(pools: _Pools, installation: Installation, settings: Settings) -> None:
-    """What these settings mean for what is on record: breakers that are no more, timeouts that are too long by now."""
+    """Close circuit breakers if they are now disabled, and warn about endpoint timeouts that exceed the lease."""
     await Queue(pools.claims, pools.records, gates_of(settings)).close_breakers()
     cut = await _destinations(pools, installation, settings).beyond_timeout()
     if cut:
         detail = (
-            f"their timeout_seconds is more than RELAY_LEASE_SECS leaves, and counts as {_most_timeout(settings):g};"
-            " give them less or raise RELAY_LEASE_SECS"
+            f"These endpoints have a timeout_seconds above the {_most_timeout(settings):g} s that "
+            "RELAY_LEASE_SECS allows, so it is capped. Lower their timeout or raise RELAY_LEASE_SECS."
         )
         logger.warning("timeouts_cut", extra={"fields": {"endpoints": cut, "detail": detail}})
 
@@ -140,7 +139,7 @@ def _most_timeout(settings: Settings) -> float:
 
 
 async def _run(dispatcher: Dispatcher, http: ASGIApp, work: Work) -> None:
-    """Dispatch until told to stop, and serve the metrics until that has come to its end."""
+    """Dispatch until asked to stop, and serve metrics until the dispatcher has finished."""
     closing = asyncio.Event()
     async with asyncio.TaskGroup() as group:
         group.create_task(serve(http, work.listener, stop=closing, ready=work.ready, drain_seconds=1.0))
@@ -190,7 +189,6 @@ def _fleet(settings: Settings, pools: _Pools, consumer: str, emit: Broadcast) ->
 
 
 def tuning_of(settings: Settings, *, drain_seconds: float) -> Tuning:
-    """The dispatcher's numbers, by these settings."""
     return Tuning(
         claim=ClaimTuning(
             batch=settings.claim_batch, lease_seconds=settings.lease_secs, poll_seconds=settings.poll_secs
@@ -208,15 +206,15 @@ def tuning_of(settings: Settings, *, drain_seconds: float) -> Tuning:
 
 
 def gates_of(settings: Settings) -> Gates:
-    """What closes the lanes of endpoints, by these settings."""
+    """Return the settings that decide when an endpoint is blocked."""
     return Gates(breaker=settings.breaker_policy, timeout_seconds=settings.total_timeout_secs)
 
 
 def send_limits_of(settings: Settings) -> SendLimits:
-    """The bounds of sending, by these settings.
+    """Return the sender's limits.
 
-    How many requests a host gets is bounded endpoint by endpoint, before they are launched. One host may have many
-    endpoints: a second bound here would let launched requests wait for each other, on their own time.
+    Concurrency is limited per endpoint before a request starts. There is no lower per-host limit, because requests to
+    endpoints on one host would then spend their timeouts waiting for each other.
     """
     return SendLimits(
         connect_seconds=settings.connect_timeout_secs,
@@ -239,7 +237,7 @@ def _sender(settings: Settings, world: Ambient, deliver: Deliver) -> HttpSender[
 
 @asynccontextmanager
 async def _pools(installation: Installation, settings: Settings) -> AsyncIterator[_Pools]:
-    """The pools of one process, `RELAY_DATABASE_POOL` connections together."""
+    """Open the process's pools, which total `RELAY_DATABASE_POOL` connections."""
     left = settings.database_pool - _LISTENING - _CLAIMING - _HOUSEKEEPING - _RETAINING
     if settings.broker_url is not None:
         left -= _ANNOUNCING

@@ -1,8 +1,8 @@
-"""Where an installation's database is and which keys open its secrets.
+"""Locate an installation's database and encryption keys, and check them at startup.
 
-Owns the choice between an outside server and the embedded one, the key file of the embedded one, and what is said when
-the database is away or not migrated. Invariant: a key file is complete whenever it exists, only its owner can read it,
-and none of its keys is ever taken out."""
+The database is either external or embedded. The embedded one keeps its keys in a file that is written atomically and is
+readable only by its owner. Relay never removes a key from that file.
+"""
 
 from __future__ import annotations
 
@@ -41,31 +41,31 @@ from relay.tools.embedded.files import place, settle
 KEY_FILE = "secret-keys"
 
 _NO_LINKS = {errno.EPERM, errno.EOPNOTSUPP, errno.ENOSYS, errno.EMLINK, errno.EACCES}
-"""What file systems without hard links answer (exFAT, some network and FUSE mounts)."""
+"""Errors from file systems without hard links, such as exFAT and some network and FUSE mounts."""
 
-_LOOK = "check that the server runs and that DATABASE_URL names it"
+_LOOK = "Check that the server is running and that DATABASE_URL points to it."
 _ADVICE = (
-    (StoreFull, "raise its max_connections, or lower RELAY_WORKERS or RELAY_DATABASE_POOL"),
-    (LoginRefused, "put the role and the password that the server knows into DATABASE_URL"),
-    (NoSuchDatabase, "create it (`createdb --owner=ROLE NAME`), or name another one in DATABASE_URL"),
-    (HostUnknown, "put the right host into DATABASE_URL"),
-    (PoolerInBetween, "name the server itself in DATABASE_URL; only RELAY_API_POOLER_URL may name a pooler"),
-    (NotPermitted, "make the role of DATABASE_URL the owner: ALTER DATABASE name OWNER TO role"),
+    (StoreFull, "Raise the server's max_connections, or lower RELAY_WORKERS or RELAY_DATABASE_POOL."),
+    (LoginRefused, "Check the role and password in DATABASE_URL."),
+    (NoSuchDatabase, "Create it with `createdb --owner=ROLE NAME`, or set DATABASE_URL to another database."),
+    (HostUnknown, "Check the host in DATABASE_URL."),
+    (PoolerInBetween, "Point DATABASE_URL directly at the server. Only RELAY_API_POOLER_URL may use a pooler."),
+    (NotPermitted, "Make the role in DATABASE_URL the owner: `ALTER DATABASE name OWNER TO role`."),
 )
-"""What to do about each kind of trouble; for any other, to look whether the server is there."""
+"""The remedy for each kind of database error."""
 
 
 @dataclass(frozen=True, slots=True)
 class Installation:
-    """The address of the database, with its password, and the keys of its secrets."""
+    """The database's connection string and the encryption keys."""
 
     dsn: Secret
     keys: tuple[Secret, ...]
     pooler: Secret | None = None
-    """The address of a pooler for whoever needs no session of his own; None where there is none."""
+    """The connection string of an optional pooler, for work that needs no session state."""
 
     def vault(self) -> Vault:
-        """What seals and opens secrets with these keys. Raises `CannotRun`."""
+        """Return a vault that uses these keys. Raise `CannotRun` if a key is invalid."""
         try:
             return Vault(self.keys)
         except InvalidKey as fault:
@@ -74,9 +74,9 @@ class Installation:
     async def open(
         self, name: str, size: int, *, commits: Commits = Commits.HERE, within: float | None = None
     ) -> Database:
-        """A pool of at most `size` connections called `name`, and `within` seconds for each work with one.
+        """Open a pool of up to `size` connections named `name`. `timeout` limits each use of a connection.
 
-        Raises `CannotRun` if the database does not answer.
+        Raise `CannotRun` if the database is unavailable.
         """
         try:
             return await Database.connect(self.dsn.expose(), name=name, size=size, commits=commits, within=within)
@@ -85,9 +85,9 @@ class Installation:
 
     @asynccontextmanager
     async def pooled(self, name: str, size: int, *, within: float) -> AsyncIterator[Database]:
-        """The same through the pooler where there is one, for work that needs no session; closed after the block.
+        """Yield a pool for work that needs no session state, using the pooler if there is one.
 
-        Raises `CannotRun` if that or its database does not answer, or is not the database of `DATABASE_URL`.
+        Raise `CannotRun` if the pooler or the database is unavailable.
         """
         if self.pooler is None:
             async with self.database(name, size, within=within) as database:
@@ -96,7 +96,9 @@ class Installation:
         try:
             database = await Database.connect(self.pooler.expose(), name=name, size=size, within=within, pooled=True)
         except StoreUnavailable as fault:
-            raise CannotRun(f"{fault}: check the pooler of RELAY_API_POOLER_URL, and where it leads") from fault
+            raise CannotRun(
+                f"{str(fault).rstrip('.')}. Check the pooler at RELAY_API_POOLER_URL and its target."
+            ) from fault
         try:
             yield database
         finally:
@@ -106,7 +108,7 @@ class Installation:
     async def database(
         self, name: str, size: int, *, commits: Commits = Commits.HERE, within: float | None = None
     ) -> AsyncIterator[Database]:
-        """The same pool, closed at the end of the block."""
+        """Open a pool, and close it when the block exits."""
         database = await self.open(name, size, commits=commits, within=within)
         try:
             yield database
@@ -115,9 +117,10 @@ class Installation:
 
 
 def find(settings: Settings) -> Installation:
-    """The database of `DATABASE_URL`, or the embedded server that runs in the data folder now.
+    """Return the database at `DATABASE_URL`, or else the embedded server running in the data directory.
 
-    Raises `SettingsError` for an outside database without keys, `CannotRun` if no server runs or its key is missing.
+    Raise `SettingsError` for an external database without keys. Raise `CannotRun` if no embedded server is running or
+    its key file is missing.
     """
     if settings.database_url is not None:
         check_database(settings)
@@ -129,19 +132,17 @@ def find(settings: Settings) -> Installation:
         raise CannotRun(one_line(fault)) from fault
     if dsn is None:
         raise CannotRun(
-            f"no database: DATABASE_URL is not set and no embedded server runs in {folder};"
-            " set it, start everything with `relay up`, or name the folder of a running one with RELAY_DATA_DIR"
+            f"DATABASE_URL is not set and no embedded server is running in {folder}. Set DATABASE_URL, run "
+            "`relay up`, or set RELAY_DATA_DIR to the directory of a running server."
         )
     keys = settings.secret_keys or read_keys(folder)
     if keys is None:
-        raise CannotRun(
-            f"{folder / KEY_FILE} is missing: put it back from a backup, or give the key as RELAY_SECRET_KEYS"
-        )
+        raise CannotRun(f"{folder / KEY_FILE} is missing. Restore it from a backup, or set RELAY_SECRET_KEYS.")
     return Installation(Secret(dsn), keys)
 
 
 async def check_ready(database: Database, vault: Vault) -> None:
-    """Raises `CannotRun` unless the database is as this version wants it and its secrets are under the vault's keys."""
+    """Raise `CannotRun` unless the database is migrated and its secrets are encrypted with the vault's keys."""
     try:
         await check_migrated(database)
         await agree_on_keys(database, vault)
@@ -152,113 +153,113 @@ async def check_ready(database: Database, vault: Vault) -> None:
 
 
 async def check_pooler(installation: Installation, direct: Database, pooled: Database) -> None:
-    """Raises `CannotRun` unless the pooler, if there is one, leads to the same database."""
+    """Raise `CannotRun` if the pooler points to a different database."""
     if installation.pooler is None:
         return
     try:
         if await Health(direct).identity() != await Health(pooled).identity():
-            raise CannotRun("RELAY_API_POOLER_URL leads to another database than DATABASE_URL: put them right")
+            raise CannotRun("RELAY_API_POOLER_URL and DATABASE_URL must point to the same database.")
     except StoreUnavailable as fault:
         raise away(fault) from fault
 
 
 async def check_quorum(check: Callable[[], Awaitable[object]]) -> None:
-    """Raises `CannotRun` if the server is not set to confirm the quorum that is asked for."""
+    """Raise `CannotRun` if the server is not configured for the requested quorum."""
     try:
         await check()
     except QuorumNotPromised as fault:
-        raise CannotRun(f"RELAY_JOURNAL_QUORUM cannot be kept: {fault}") from fault
+        raise CannotRun(f"RELAY_JOURNAL_QUORUM cannot be met: {fault}") from fault
     except StoreUnavailable as fault:
         raise away(fault) from fault
 
 
 async def check_reach(issuer: Issuer, address: Bind) -> None:
-    """Raises `CannotRun` if others than this machine could connect, and nobody has a credential."""
+    """Raise `CannotRun` if the address is reachable from other machines and no credential exists."""
     try:
         if address.is_loopback or not await issuer.is_open():
             return
     except StoreUnavailable as fault:
         raise away(fault) from fault
     raise CannotRun(
-        f"RELAY_BIND is {address}, where others can connect, and nobody has a credential yet: make the first one with"
-        f" `relay keys create --local`, or set RELAY_BIND to 127.0.0.1:{address.port}"
+        f"RELAY_BIND is {address}, which other machines can reach, but no credential exists yet. Create one "
+        f"with `relay keys create --local`, or set RELAY_BIND to 127.0.0.1:{address.port}."
     )
 
 
 def unused_standbys(sight: Sight, quorum: int) -> str | None:
-    """What to tell whoever has standbys that commits could wait for, and does not ask for it; None if not so."""
+    """Return a warning if the server has synchronous standbys but the quorum is 1."""
     if quorum > 1 or not sight.listed.names:
         return None
     return (
-        f"the server's commits can wait for {', '.join(sight.listed.names)}, and with RELAY_JOURNAL_QUORUM at 1 a 202"
-        " waits for one disk alone: set it to 2"
+        f"The server has synchronous standbys ({', '.join(sight.listed.names)}), but RELAY_JOURNAL_QUORUM is "
+        "1, so a 202 waits for only one disk. Set it to 2."
     )
 
 
 def away(fault: StoreUnavailable) -> CannotRun:
-    """What to tell of a database that does not answer, or not as it should."""
+    """Convert a database error into a `CannotRun` that includes the remedy."""
     advice = next((advice for kind, advice in _ADVICE if isinstance(fault, kind)), _LOOK)
-    return CannotRun(f"{one_line(fault)}; {advice}")
+    return CannotRun(f"{one_line(fault).rstrip('.')}. {advice}")
 
 
 def one_line(fault: BaseException) -> str:
-    """A fault's text without its line breaks."""
+    """Return the error's message without line breaks."""
     return " ".join(str(fault).split())
 
 
 def read_keys(folder: Path) -> tuple[Secret, ...] | None:
-    """The keys in the data folder, newest first; None if there is no file. Raises `CannotRun` if it cannot be read."""
+    """Return the keys in the data directory, newest first, or None if there is no key file. May raise `CannotRun`."""
     path = folder / KEY_FILE
     try:
         lines = path.read_text(encoding="ascii").split()
     except FileNotFoundError:
         return None
     except (OSError, UnicodeDecodeError) as fault:
-        raise CannotRun(f"{path} cannot be read: {one_line(fault)}; run Relay as its owner") from fault
+        raise CannotRun(f"Cannot read {path}: {one_line(fault)}. Run Relay as the file's owner.") from fault
     if not lines:
-        raise CannotRun(f"{path} is empty: put it back from a backup, or remove it if no endpoint was ever created")
+        raise CannotRun(f"{path} is empty. Restore it from a backup, or delete it if you never created an endpoint.")
     return tuple(Secret(line) for line in lines)
 
 
 def keys_of_folder(folder: Path) -> tuple[Secret, ...]:
-    """The keys in the data folder, made if there are none yet. Raises `CannotRun`."""
+    """Return the keys in the data directory, creating one if there are none. May raise `CannotRun`."""
     known = read_keys(folder)
     if known is not None:
         return known
     key = new_key()
     try:
         _place(folder / KEY_FILE, key.expose() + "\n")
-    except FileExistsError:  # another process was quicker, and its key is the key
+    except FileExistsError:  # Another process created the file first, so use its key.
         return keys_of_folder(folder)
     except OSError as fault:
-        raise CannotRun(f"{folder} cannot hold the secret key: {fault.strerror}") from fault
+        raise CannotRun(f"Cannot write the encryption key to {folder}: {fault.strerror}.") from fault
     return (key,)
 
 
 def add_key(folder: Path) -> int:
-    """Put a fresh key first in the key file of the data folder; answers how many are there now. Raises `CannotRun`.
+    """Add a new key at the top of the key file and return the number of keys. May raise `CannotRun`.
 
-    One at a time: of two that add a key at the same moment one may be lost, before anything is sealed with it.
+    Concurrent calls may lose one of the new keys, but only before it has encrypted anything.
     """
     known = read_keys(folder)
     if known is None:
         raise CannotRun(
-            f"{folder / KEY_FILE} is not there: `relay up` makes it with its database; keys for an outside database"
-            " stand in RELAY_SECRET_KEYS"
+            f"{folder / KEY_FILE} does not exist. `relay up` creates it with the embedded database. For an "
+            "external database, set the keys in RELAY_SECRET_KEYS."
         )
     lines = "".join(f"{key.expose()}\n" for key in (new_key(), *known))
     try:
         owner = (folder / KEY_FILE).stat()
         place(folder / KEY_FILE, lines, owner=(owner.st_uid, owner.st_gid))
     except OSError as fault:
-        raise CannotRun(f"{folder / KEY_FILE} cannot be replaced: {fault.strerror}; run this as its owner") from fault
+        raise CannotRun(f"Cannot replace {folder / KEY_FILE}: {fault.strerror}. Run this as its owner.") from fault
     return len(known) + 1
 
 
 def _place(path: Path, text: str) -> None:
-    """Write a new file, readable by its owner alone, that appears whole or not at all. Raises `OSError`."""
+    """Atomically create a file that only its owner can read. May raise `OSError`."""
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    descriptor, aside = tempfile.mkstemp(prefix=f"{path.name}.", dir=path.parent)  # with mode 0600
+    descriptor, aside = tempfile.mkstemp(prefix=f"{path.name}.", dir=path.parent)  # The mode is 0600.
     try:
         with os.fdopen(descriptor, "w", encoding="ascii") as file:
             file.write(text)
@@ -271,13 +272,13 @@ def _place(path: Path, text: str) -> None:
 
 
 def _name(path: Path, aside: Path) -> None:
-    """Give a file its name, unless that is taken (raises `FileExistsError`)."""
+    """Give the temporary file its final name. Raise `FileExistsError` if the name is taken."""
     try:
         path.hardlink_to(aside)
     except OSError as fault:
         if fault.errno not in _NO_LINKS:
             raise
-        # one step less strict: whoever makes a key holds the lock of the folder's server
+        # This fallback is not atomic, but a process that creates a key holds the embedded server's lock.
         if path.exists():
             raise FileExistsError(path) from fault
         aside.rename(path)

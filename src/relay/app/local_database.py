@@ -1,8 +1,7 @@
-"""The embedded servers of a data folder, as long as `relay up` runs.
+"""Start, supervise and stop the embedded PostgreSQL servers for `relay up`.
 
-Owns when they are started, looked after and stopped; how is the embedded room's. Meanwhile the services wait as for any
-database that is away. Invariant: an interrupted start has ended, and what it started with it, before the interruption
-goes on.
+While a server restarts, the services wait as they would for any database outage. An interrupted start is fully cleaned
+up before the cancellation propagates.
 """
 
 from __future__ import annotations
@@ -25,10 +24,10 @@ from relay.store.encryption.keys import is_sealed
 from relay.tools.embedded import EmbeddedFault, EmbeddedReplicas, running_dsn
 
 LOOK_SECONDS = 1.0
-"""How often the servers are looked at: a question to the kernel; standbys are asked about less often."""
+"""How often to check that the server processes are alive. Standbys are queried less often."""
 
 RETRY_SECONDS = 5.0
-"""How long to wait after a start that failed."""
+"""The delay after a failed restart."""
 
 Say = Callable[[str], None]
 T = TypeVar("T")
@@ -38,22 +37,20 @@ T = TypeVar("T")
 async def local_database(
     settings: Settings, replicas: int, *, say: Say, notice: Say
 ) -> AsyncIterator[asyncio.Task[None]]:
-    """Have so many servers running inside the block, and a secret key beside them; answers the task that keeps them
-    running.
+    """Run `replicas` servers during the block, ensure that an encryption key exists, and yield the supervisor task.
 
-    That task ends by a bug only. Raises `CannotRun`.
-
-    `say` is told what is being done, `notice` what went wrong.
+    The task ends only on an unexpected exception. `log` receives progress messages and `warn` receives problems. May
+    raise `CannotRun`.
     """
     folder = settings.data_dir.expanduser().absolute()
     database = EmbeddedReplicas(folder, replicas, quorum=settings.journal_quorum, connections=of_server(settings))
-    servers = "" if replicas == 1 else f", {replicas} servers of which {settings.journal_quorum} hold every event,"
-    say(f"starting the database{servers} in {folder}")
+    servers = "" if replicas == 1 else f" ({replicas} servers, quorum {settings.journal_quorum})"
+    say(f"Starting the database{servers} in {folder}")
     try:
         async with contextlib.AsyncExitStack() as stack:
             stack.push_async_callback(_stop, database)
             await _in_thread(database.start, say)
-            stack.callback(say, "stopping the database")
+            stack.callback(say, "Stopping the database")
             await _keys(settings, folder)
             keeper = asyncio.create_task(_keep(database, notice), name="database")
             stack.push_async_callback(_cancelled, keeper)
@@ -63,12 +60,12 @@ async def local_database(
 
 
 async def _keys(settings: Settings, folder: Path) -> None:
-    """Have a key beside the server: a new one only where nothing was sealed under a key that is gone."""
+    """Create an encryption key if there is none, unless the database holds secrets encrypted with a missing key."""
     if settings.secret_keys is not None or read_keys(folder) is not None:
         return
     dsn = running_dsn(folder)
     if dsn is None:
-        raise CannotRun(f"the database in {folder} has died; see its log there, and start again")
+        raise CannotRun(f"The database in {folder} stopped unexpectedly. Check its log there, then try again.")
     async with Installation(Secret(dsn), ()).database("relay up", 1) as database:
         try:
             sealed = await is_sealed(database)
@@ -76,14 +73,14 @@ async def _keys(settings: Settings, folder: Path) -> None:
             raise away(fault) from fault
     if sealed:
         raise CannotRun(
-            f"{folder / KEY_FILE} is missing, and the database there holds what was sealed with its key: put the file"
-            " back from a backup, or give the key as RELAY_SECRET_KEYS; to begin anew, name another folder"
+            f"{folder / KEY_FILE} is missing, and the database holds secrets encrypted with its key. Restore "
+            "the file from a backup, or set RELAY_SECRET_KEYS. To start over, use another data directory."
         )
     keys_of_folder(folder)
 
 
 async def _in_thread(work: Callable[..., T], say: Say) -> T:
-    """Have a thread do it, and tell what it tells; whoever interrupts this waits until it has been given up."""
+    """Run `work` in a thread and forward its messages. On cancellation, ask it to stop and wait for it."""
     loop = asyncio.get_running_loop()
     give_up = threading.Event()
 
@@ -97,12 +94,12 @@ async def _in_thread(work: Callable[..., T], say: Say) -> T:
         give_up.set()
         await asyncio.wait([doing])
         if not doing.cancelled():
-            doing.exception()  # it was given up: what it says about that is no news
+            doing.exception()  # Discard the error that the cancellation caused.
         raise
 
 
 async def _stop(database: EmbeddedReplicas) -> None:
-    """Stop it for certain: whoever interrupts this has to wait, or servers would be left running."""
+    """Stop the servers, and finish doing so even if canceled."""
     stop = asyncio.ensure_future(asyncio.to_thread(database.stop))
     try:
         await asyncio.shield(stop)
@@ -112,13 +109,13 @@ async def _stop(database: EmbeddedReplicas) -> None:
 
 
 async def _keep(database: EmbeddedReplicas, notice: Say) -> None:
-    """Set right whatever has died or was lost."""
+    """Restart or rebuild servers that have failed."""
     while True:
         await asyncio.sleep(LOOK_SECONDS)
         try:
             well = await _in_thread(database.mend, notice)
         except EmbeddedFault as fault:
-            notice(f"the database does not start: {one_line(fault)}")
+            notice(f"The database failed to restart: {one_line(fault)}")
             well = False
         if not well:
             await asyncio.sleep(RETRY_SECONDS)

@@ -1,7 +1,4 @@
-"""Bringing the database to this version's shape.
-
-Owns the one call, for `relay migrate` and for `relay up`.
-"""
+"""Run database migrations for `relay migrate` and `relay up`."""
 
 from __future__ import annotations
 
@@ -14,10 +11,7 @@ from relay.store.db.migrate import MIGRATION_SECONDS, migrate
 
 
 async def migrate_database(installation: Installation, tell: Callable[[str], None]) -> list[str]:
-    """Apply what is missing; answers the names of what was applied now. Raises `CannotRun`.
-
-    `tell` is told what is being done or waited for.
-    """
+    """Apply pending migrations and return their names. `log` receives progress messages. May raise `CannotRun`."""
     async with installation.database("relay migrate", 1, within=MIGRATION_SECONDS) as database:
         try:
             return await migrate(database, tell)

@@ -1,7 +1,7 @@
-"""The receiver worker: the testkit's server in a process of its own.
+"""The receiver worker, which runs the testkit's server.
 
-Owns its wiring. Invariant: it records with the real clock, so signatures that are too old fail in `/verify`; what it
-was taught outlives it where a file for that is named.
+It uses the real clock, so `/verify` rejects expired signatures. Registered secrets survive a restart if a secrets file
+is configured.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from relay.tools.testkit.server import serve
 
 
 async def run_receiver(work: Work) -> None:
-    """Receive until told to stop; what the modes hold open on purpose is cut then."""
+    """Serve until asked to stop, then close any connections that a mode is holding open."""
     settings = work.settings
     app = create_app(clock=time.time, keyring=_keyring(settings), relay_url=settings.url, api_key=settings.api_key)
     await serve(app, work.listener, stop=work.stop, ready=lambda _: work.ready())

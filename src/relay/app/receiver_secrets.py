@@ -1,7 +1,7 @@
-"""The file in which the receiver of `relay up --dev` keeps the secrets that it was taught.
+"""Store the secrets registered with the test receiver of `relay up --dev`.
 
-Owns its form and its place. Endpoints outlive a receiver, and one that has forgotten their secrets answers 401, which
-makes a dead letter of every delivery to them. Invariant: it is readable by its owner alone, and whole.
+Endpoints outlive the receiver. Without their secrets it would return 401 and every delivery would become a dead letter.
+The file is written atomically and only its owner can read it.
 """
 
 from __future__ import annotations
@@ -16,25 +16,25 @@ from relay.tools.embedded.files import place, read_or_none
 from relay.tools.testkit.keyring import Taught
 
 FILE = "receiver-secrets"
-"""Its name in a data folder."""
+"""The file's name in the data directory."""
 
 
 def read_taught(path: Path) -> Taught:
-    """What an earlier receiver was taught; nothing if there is no file. Raises `CannotRun`."""
-    advice = f"remove {path}, and teach the receiver its secrets anew"
+    """Return the stored secrets, which are empty if there is no file. May raise `CannotRun`."""
+    advice = "Delete it and register the receiver's secrets again."
     try:
         text = read_or_none(path)
         known = {} if text is None else json.loads(text)
     except OSError as fault:
-        raise CannotRun(f"{path} cannot be read: {fault.strerror}; run Relay as its owner") from fault
+        raise CannotRun(f"Cannot read {path}: {fault.strerror}. Run Relay as the file's owner.") from fault
     except ValueError as fault:
-        raise CannotRun(f"{path} is damaged: {advice}") from fault
+        raise CannotRun(f"{path} is corrupt. {advice}") from fault
     if not isinstance(known, Mapping) or not all(isinstance(each, list) for each in known.values()):
-        raise CannotRun(f"{path} is damaged: {advice}")
+        raise CannotRun(f"{path} is corrupt. {advice}")
     return {name: tuple(Secret(str(text)) for text in texts) for name, texts in known.items()}
 
 
 def write_taught(path: Path, taught: Taught) -> None:
-    """Keep them. Raises `OSError`."""
+    """Save the secrets. May raise `OSError`."""
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     place(path, json.dumps({name: [each.expose() for each in secrets] for name, secrets in taught.items()}))

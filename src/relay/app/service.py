@@ -1,7 +1,6 @@
-"""One service of an installation in the foreground: a gateway, or a dispatcher, with its workers.
+"""Run a gateway or a dispatcher in the foreground, as the parent of its workers.
 
-Owns what a parent process does before its crew starts: the rules about addresses and settings, the socket, the folder
-of the shared numbers. Invariant: a start that is refused has bound and spawned nothing that is left.
+A failed start leaves no socket bound and no process running.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ from relay.web.server.tls import tls_of
 
 
 def socket_of(role: Role, settings: Settings) -> socket.socket:
-    """Bind what workers of this role listen on, if they could do so with their certificates. Raises `CannotRun`."""
+    """Bind the role's listening socket, after validating any TLS files. May raise `CannotRun`."""
     match role:
         case Role.GATEWAY:
             tls_of(settings)
@@ -40,7 +39,7 @@ def socket_of(role: Role, settings: Settings) -> socket.socket:
 
 
 def sockets_of(roles: Iterable[Role], settings: Settings) -> dict[Role, socket.socket]:
-    """Bind what workers of these roles listen on. Raises `CannotRun` with everything that is in the way, then none."""
+    """Bind the sockets of all roles. If any fails, close the others and raise `CannotRun` with every error."""
     bound: dict[Role, socket.socket] = {}
     faults: list[str] = []
     for role in roles:
@@ -65,7 +64,7 @@ async def crew_of(
     notice: Notice,
     hurry: asyncio.Event,
 ) -> AsyncIterator[Crew]:
-    """A crew that runs inside the block. Raises `CannotRun` on entering."""
+    """Run a worker pool for the duration of the block. Entering may raise `CannotRun`."""
     with _shared_numbers(role) as numbers:
         duty = Duty(
             role=role,
@@ -90,7 +89,10 @@ async def run_service(
     notice: Notice,
     hurry: asyncio.Event,
 ) -> None:
-    """Run a gateway or a dispatcher until cancelled. `started` is told its url. Raises `CannotRun`, `SettingsError`."""
+    """Run a gateway or a dispatcher until canceled, and pass its URL to `on_started`.
+
+    May raise `CannotRun` or `SettingsError`.
+    """
     broker_address(settings)
     find(settings)
     listener = socket_of(role, settings)
@@ -101,15 +103,14 @@ async def run_service(
 
 
 def scheme_of(role: Role, settings: Settings) -> str:
-    """How workers of this role are spoken to."""
     return "https" if role is Role.GATEWAY and settings.tls_cert is not None else "http"
 
 
 def _burial(process: Process, numbers: Path, consumers: int) -> Burial:
-    """What a dead worker seemed to have in hand is nobody's from the moment at which its parent knows."""
+    """Return a callback that clears a dead worker's gauges as soon as the parent notices its exit."""
 
     def bury_slot(slot: int) -> None:
-        with suppress(OSError):  # then its successor does it, which says so if it cannot either
+        with suppress(OSError):  # The replacement worker retries, and reports the error if it fails too.
             bury(process, Slot(numbers, slot), consumers=consumers)
 
     return bury_slot
@@ -117,7 +118,7 @@ def _burial(process: Process, numbers: Path, consumers: int) -> Burial:
 
 @contextmanager
 def _shared_numbers(role: Role) -> Iterator[Path | None]:
-    """The folder in which the workers of one crew keep their numbers; the testkit has none."""
+    """Yield the directory in which a pool's workers share metrics, or None for the testkit."""
     if role is Role.RECEIVER:
         yield None
         return
@@ -127,7 +128,7 @@ def _shared_numbers(role: Role) -> Iterator[Path | None]:
             prepare(folder)
         except OSError as fault:
             raise CannotRun(
-                f"there is no folder for the numbers of the {role}: {fault.filename or gettempdir()}: {fault.strerror};"
-                " make room there, or set TMPDIR to another folder"
+                f"Cannot create the {role}'s metrics directory at {fault.filename or gettempdir()}: "
+                f"{fault.strerror}. Free up space there, or set TMPDIR to another directory."
             ) from fault
         yield folder

@@ -1,9 +1,8 @@
-"""Everything on one machine: the database, the receiver if it is wanted, the dispatcher, the gateway.
+"""Run the database, the optional test receiver, the dispatcher and the gateway on one machine.
 
-Owns the order of starting and of stopping, which is the reverse: the gateway first, so that nothing new comes in, the
-database last, so that everything under way is written. What the receiver is taught stays in the data folder, as the
-endpoints do whose secrets it is. Invariant: ports are bound before anything is started, and a start that fails or is
-interrupted leaves nothing running.
+They start in that order and stop in reverse, so that ingest stops first and work in progress can still be written.
+Ports are bound before anything starts, and a failed or interrupted start leaves nothing running. The receiver's secrets
+are stored in the data directory, so they last as long as the endpoints do.
 """
 
 from __future__ import annotations
@@ -32,8 +31,11 @@ from relay.store.db.errors import StoreUnavailable
 
 @dataclass(frozen=True, slots=True)
 class Site:
-    """What runs, by the urls at which this machine reaches it. `receiver` is None without one, `data_dir` with an
-    outside database. `asks_for_keys` says that somebody had a credential when it started, so that calls need one."""
+    """The running services and their local URLs.
+
+    `receiver` is None without a receiver, and `data_dir` is None with an external database. `requires_auth` is true if
+    a credential existed at startup.
+    """
 
     gateway: str
     dispatcher: str
@@ -44,12 +46,10 @@ class Site:
     keeper: asyncio.Task[None] | None
 
     async def watch(self) -> None:
-        """Return only by an exception: crews restart their workers and the keeper the database, so an end of their care
-        is a bug.
-        """
+        """Wait forever, and re-raise any exception from a supervisor."""
         watched = [crew.watch() for crew in self.crews]
         if self.keeper is not None:
-            # whoever stops watching lets it go on, until the database is stopped
+            # Canceling this call must not stop the supervision of the database.
             watched.append(_shielded(self.keeper))
         await asyncio.gather(*watched)
 
@@ -69,10 +69,10 @@ async def everything(
     notice: Say,
     hurry: asyncio.Event,
 ) -> AsyncIterator[Site]:
-    """Run everything inside the block. Raises `CannotRun`, `SettingsError`.
+    """Run all services for the duration of the block. May raise `CannotRun` or `SettingsError`.
 
-    `replicas` is how many servers a database of its own has. `say` is told what is being done, `notice` what went wrong
-    and is being mended.
+    `replicas` is the number of embedded database servers. `log` receives progress messages and `warn` receives problems
+    that are being recovered from.
     """
     broker_address(settings)
     _check_replicas(settings, replicas)
@@ -94,7 +94,7 @@ async def everything(
         crews = []
         ours = {"RELAY_URL": urls[Role.GATEWAY], **_receivers_file(settings)}
         for role in roles:
-            say(f"starting the {role}")
+            say(f"Starting the {role}")
             crew = crew_of(
                 role,
                 settings,
@@ -104,7 +104,7 @@ async def everything(
                 hurry=hurry,
             )
             crews.append(await stack.enter_async_context(crew))
-            stack.callback(say, f"stopping the {role}")
+            stack.callback(say, f"Stopping the {role}")
         yield Site(
             gateway=urls[Role.GATEWAY],
             dispatcher=urls[Role.DISPATCHER],
@@ -117,15 +117,13 @@ async def everything(
 
 
 def _check_replicas(settings: Settings, replicas: int) -> None:
-    """Raises `CannotRun` for what three servers, or one, cannot give."""
+    """Raise `CannotRun` if the number of replicas conflicts with the settings."""
     if settings.database_url is not None:
         if replicas > 1:
-            raise CannotRun(
-                "--replicas is for a database of Relay's own, and DATABASE_URL names another: leave out one"
-            )
+            raise CannotRun("--replicas applies only to the embedded database. Omit it, or unset DATABASE_URL.")
     elif settings.journal_quorum > replicas:
-        there = "1 server: lower it, or start three with --replicas 3" if replicas == 1 else "3 servers: lower it"
-        raise CannotRun(f"RELAY_JOURNAL_QUORUM is {settings.journal_quorum}, and the database has {there}")
+        there = "1 server. Lower it, or use --replicas 3." if replicas == 1 else "3 servers. Lower it."
+        raise CannotRun(f"RELAY_JOURNAL_QUORUM is {settings.journal_quorum}, but the database has {there}")
 
 
 async def _asks_for_keys(installation: Installation) -> bool:

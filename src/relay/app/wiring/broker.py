@@ -1,8 +1,4 @@
-"""The broker of these settings, if they name one.
-
-Owns the step from `RELAY_BROKER_URL` to an address. Invariant: a url that no broker could be reached by is refused at
-the start, by its own words and without its credentials.
-"""
+"""Parse `RELAY_BROKER_URL`. An invalid URL fails at startup, with an error that omits its credentials."""
 
 from __future__ import annotations
 
@@ -14,10 +10,10 @@ NAME = "RELAY_BROKER_URL"
 
 
 def broker_address(settings: Settings) -> Address | None:
-    """Where the broker is, None without one. Raises `SettingsError`."""
+    """Return the broker's address, or None if none is configured. May raise `SettingsError`."""
     if settings.broker_url is None:
         return None
     try:
         return read_address(settings.broker_url.expose())
     except AddressRefused as fault:
-        raise SettingsError((Fault(NAME, f"cannot be used: {fault}"),)) from None
+        raise SettingsError((Fault(NAME, f"is invalid: {fault}"),)) from None

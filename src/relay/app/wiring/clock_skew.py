@@ -1,7 +1,7 @@
-"""A gateway's clock, held against the database's: an event is received by the one, and all else happens by the other.
+"""Measure the skew between a gateway's clock and the database's.
 
-Owns one loop; a dispatcher's heartbeat does the same for its own. Invariant: whatever becomes of the database, the
-gateway goes on.
+The gateway's clock sets an event's receive time, and the database's sets all other times. Dispatchers measure their
+skew in the heartbeat. A database outage does not stop the loop.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from relay.store.maintenance.health import Health
 
 @asynccontextmanager
 async def comparing(health: Health, world: Ambient, *, every_seconds: float, emit: Listener) -> AsyncIterator[None]:
-    """Tell inside the block, every so many seconds, by how much this machine's clock is ahead of the database's."""
+    """Periodically emit how far this machine's clock is ahead of the database's."""
     task = asyncio.create_task(_compare(health, world, every_seconds, emit), name="comparing clocks")
     try:
         yield
@@ -34,7 +34,7 @@ async def _compare(health: Health, world: Ambient, every_seconds: float, emit: L
         try:
             theirs = await health.instant()
         except StoreUnavailable:
-            pass  # readiness and every append say so; what was told of the clock last stays
+            pass  # Readiness checks and appends report the outage. The last measurement is kept.
         else:
             emit(ClockCompared(seconds_ahead(asked, theirs, world.now())))
         await world.sleep(every_seconds)

@@ -1,6 +1,6 @@
-"""The dispatcher's own small HTTP: `/metrics`, `/healthz` and `/readyz`.
+"""The dispatcher's `/metrics`, `/healthz` and `/readyz` routes.
 
-Owns these routes. Invariant: none of them waits for the database, so they answer while everything else is stuck.
+None of them queries the database, so they respond even when everything else is stuck.
 """
 
 from __future__ import annotations
@@ -20,16 +20,19 @@ from relay.web.responses import JSON, Answer
 logger = logging.getLogger(__name__)
 
 Expose = Callable[[str], tuple[str, bytes]]
-"""From an `Accept` header to a content type and the text of all metrics. It may take a while: it runs in a thread."""
+"""Maps an `Accept` header to a content type and the rendered metrics. It may be slow, so it runs in a thread."""
 
 
 Trouble = Callable[[], str | None]
-"""Why deliveries do not come through the broker, None where they do."""
+"""Returns the reason that the broker is not in use, or None if it works."""
 
 
 def dispatcher_http(expose: Expose, draining: Callable[[], bool], trouble: Trouble | None = None) -> ASGIApp:
-    """The application. `/healthz` says 503 from the moment at which the dispatcher takes nothing new, `/readyz` also
-    while it has to do without its broker. Without `trouble` there is no broker, and no word of one."""
+    """Create the ASGI application.
+
+    `/healthz` and `/readyz` return 503 while the dispatcher drains. `/readyz` also does while the broker is
+    unavailable. Omit `broker_check` if no broker is configured.
+    """
 
     async def application(scope: Scope, receive: Receive, send: Send) -> None:
         try:
@@ -44,9 +47,9 @@ def dispatcher_http(expose: Expose, draining: Callable[[], bool], trouble: Troub
 
 async def _answer(scope: Scope, expose: Expose, draining: Callable[[], bool], trouble: Trouble | None) -> Answer:
     if scope["path"] not in ("/metrics", "/healthz", "/readyz"):
-        return Problem(ErrorCode.NOT_FOUND, "there are /metrics, /healthz and /readyz here").answer()
+        return Problem(ErrorCode.NOT_FOUND, "The dispatcher serves only /metrics, /healthz and /readyz.").answer()
     if scope["method"] not in ("GET", "HEAD"):
-        return Problem(ErrorCode.METHOD_NOT_ALLOWED, "GET it", headers=((b"allow", b"GET, HEAD"),)).answer()
+        return Problem(ErrorCode.METHOD_NOT_ALLOWED, "Use GET or HEAD.", headers=((b"allow", b"GET, HEAD"),)).answer()
     if scope["path"] == "/healthz":
         stopping = draining()
         body = json.dumps({"status": "draining" if stopping else "ok"}).encode()
@@ -62,6 +65,6 @@ def _readiness(stopping: bool, trouble: Trouble | None) -> Answer:
     checks = {"dispatcher": "draining" if stopping else "ok"}
     if trouble is not None:
         told = trouble()
-        checks["broker"] = "ok" if told is None else f"deliveries are polled for: {told}"
+        checks["broker"] = "ok" if told is None else f"polling for deliveries: {told}"
     ready = all(outcome == "ok" for outcome in checks.values())
     return Answer(200 if ready else 503, JSON, json.dumps({"ready": ready, "checks": checks}).encode())

@@ -1,7 +1,7 @@
-"""Where an installation may send: the egress policy, and the chat platforms' addresses.
+"""Build the egress policy and the chat platforms' URLs from the settings.
 
-Owns the one way from settings to both: the gateway judges urls by them when an endpoint is written, the dispatcher
-urls and addresses before each send. Invariant: both processes, given the same settings, judge alike.
+The gateway validates URLs when an endpoint is saved, and the dispatcher validates URLs and addresses before each send.
+Both use this module, so the same settings give the same results.
 """
 
 from __future__ import annotations
@@ -20,7 +20,6 @@ logger = logging.getLogger("relay")
 
 
 def policy_of(settings: Settings) -> EgressPolicy:
-    """What endpoints may be, by these settings."""
     return EgressPolicy(
         allow_private=settings.allow_private_endpoints,
         require_https=settings.require_https,
@@ -32,16 +31,15 @@ def policy_of(settings: Settings) -> EgressPolicy:
 
 
 def platforms_of(settings: Settings) -> Platforms:
-    """Where the chat platforms' APIs are, by these settings."""
+    """Return the base URLs of the chat platforms' APIs."""
     return Platforms(telegram=settings.telegram_url, discord=settings.discord_url)
 
 
 def _own_addresses(*binds: Bind) -> Iterator[Address]:
-    """The addresses that Relay listens on, as far as this machine knows them: a relay that sends to itself is a loop,
-    and its API may trust whoever comes from here.
+    """Yield the addresses that Relay listens on, which endpoints must not use.
 
-    Loopback is left out: it is refused for what it is, and where it is opened it is shared with others. An address
-    that a router or a balancer translates to one of this machine's is not known here.
+    Sending to itself would create a loop, and the API may trust local callers. Loopback is omitted because it has its
+    own rule and other services share it. Addresses behind NAT or a load balancer cannot be detected.
     """
     for bind in binds:
         for bound in _bound_to(bind):
@@ -52,25 +50,25 @@ def _own_addresses(*binds: Bind) -> Iterator[Address]:
 
 
 def _own_loopback_ports(*binds: Bind) -> Iterator[int]:
-    """The ports by which Relay is reached over loopback; one that the system chooses at the start is not known here."""
+    """Yield the ports on which Relay is reachable over loopback, except those assigned by the kernel."""
     for bind in binds:
         if bind.port and any(bound.is_loopback or bound.is_unspecified for bound in _bound_to(bind)):
             yield bind.port
 
 
 def _bound_to(bind: Bind) -> list[Address]:
-    """What is bound: an address as it stands, or those of a name."""
+    """Return the bind address, or the addresses that its hostname resolves to."""
     try:
         return [ip_address(bind.host)]
     except ValueError:
         pass
     try:
         found = socket.getaddrinfo(bind.host, None, type=socket.SOCK_STREAM)
-    except OSError:  # a name that means nothing here leads nobody back to us
+    except OSError:  # A hostname that does not resolve cannot point back to Relay.
         return []
     return [ip_address(str(address[0]).partition("%")[0]) for _, _, _, _, address in found]
 
 
 def tell_of_bug(what: str, bug: BaseException) -> None:
-    """Write a line about a bug in a request; of which delivery, its trace says."""
+    """Log an unexpected exception in the sender."""
     logger.error("sender_met_bug", exc_info=bug, extra={"fields": {"detail": what}})

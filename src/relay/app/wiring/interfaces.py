@@ -1,8 +1,7 @@
-"""The addresses of this machine's interfaces, read from the kernel's own tables.
+"""Read the addresses of this machine's network interfaces from /proc.
 
-Owns the reading. Python has no call for it, asking a resolver for the machine's name finds what somebody wrote into the
-hosts file (127.0.1.1 on Debian), and `ioctl` knows one address per interface. Invariant: a table that is not there or
-reads otherwise than expected leads to fewer addresses, never to an error.
+Python has no API for this. Resolving the hostname returns the hosts file entry (127.0.1.1 on Debian), and `ioctl`
+returns only one address per interface. A missing or unexpected table yields fewer addresses, never an error.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ _LEAF, _OWN = "|-- ", "/32 host LOCAL"
 
 
 def addresses(ipv4_routes: Path = IPV4_ROUTES, ipv6_addresses: Path = IPV6_ADDRESSES) -> frozenset[Address]:
-    """Every address that an interface of this machine, or of this container, has; loopback is left out."""
+    """Return all non-loopback interface addresses of this machine or container."""
     known: set[Address] = {*_ipv4(_lines(ipv4_routes)), *_ipv6(_lines(ipv6_addresses))}
     return frozenset(each for each in known if not each.is_loopback)
 
@@ -28,12 +27,12 @@ def addresses(ipv4_routes: Path = IPV4_ROUTES, ipv6_addresses: Path = IPV6_ADDRE
 def _lines(table: Path) -> list[str]:
     try:
         return table.read_text("ascii").splitlines()
-    except (OSError, UnicodeError):  # not Linux, or without /proc: nothing is known
+    except (OSError, UnicodeError):  # The system is not Linux, or /proc is not mounted.
         return []
 
 
 def _ipv4(lines: list[str]) -> Iterator[IPv4Address]:
-    """A leaf of the routing trie names an address, and the lines below it what it is routed as."""
+    """Parse the routing trie, in which a leaf holds an address and the following lines give its route types."""
     leaf = ""
     for line in lines:
         if _LEAF in line:
@@ -45,7 +44,7 @@ def _ipv4(lines: list[str]) -> Iterator[IPv4Address]:
 
 
 def _ipv6(lines: list[str]) -> Iterator[IPv6Address]:
-    """A line per address: 32 hexadecimal digits, and what does not matter here."""
+    """Parse a table in which each line starts with an address as 32 hexadecimal digits."""
     for line in lines:
         digits = line.partition(" ")[0]
         address = _read(":".join(digits[place : place + 4] for place in range(0, 32, 4)))

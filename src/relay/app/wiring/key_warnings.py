@@ -1,7 +1,4 @@
-"""What to tell of the keys that stored secrets are under.
-
-Owns the words, for the doctor and for the start of a service.
-"""
+"""Warnings about encryption keys, for `relay doctor` and for service startup."""
 
 from __future__ import annotations
 
@@ -18,39 +15,39 @@ logger = logging.getLogger("relay")
 
 
 async def key_notes(database: Database, vault: Vault, *, ask: bool) -> list[str]:
-    """What a person should do about the keys, nothing where all is well. Raises `StoreUnavailable`.
+    """Return the actions that the operator should take on encryption keys. May raise `StoreUnavailable`.
 
-    `ask`: secrets of before it was kept which key each is under are opened to find out, 20 µs each.
+    With `identify_keys`, secrets stored without a key id are decrypted to find their key, at 20 µs each.
     """
     reencryption = Reencryption(database, vault)
     sealed = await reencryption.sealed(ask=ask)
     marks = await marked(database, vault)
     notes = []
     if sealed.unreadable and await reencryption.has_users_without_key():
-        what = f"{_secrets(sealed.unreadable)} under no key of RELAY_SECRET_KEYS"
-        notes.append(f"{what}: `relay keys reencrypt` says whose they are")
+        what = f"{_secrets(sealed.unreadable)} encrypted with a key that is not in RELAY_SECRET_KEYS"
+        notes.append(f"{what}. Run `relay keys reencrypt` to see what uses them.")
     behind = sealed.older + (sealed.unnamed if len(vault.key_ids) > 1 else 0)
     waiting = any(not is_retired for key_id, is_retired in marks.items() if key_id != vault.newest)
     if (behind or waiting) and not marks.get(vault.newest):
         notes.append(
-            f"{_secrets(behind)} under an older key of RELAY_SECRET_KEYS: once every gateway and dispatcher was"
-            " restarted with the newest in front, run `relay keys reencrypt`; then the older can be removed"
+            f"{_secrets(behind)} encrypted with an older key in RELAY_SECRET_KEYS. Restart every gateway and "
+            "dispatcher with the newest key first, run `relay keys reencrypt`, then remove the older key."
         )
     if (retired := sum(marks.values())) and len(vault.key_ids) > 1:
         names = ", ".join(called(key) for key in await reencryption.keys() if key.is_retired)
         one = retired == 1
         which = f"{retired} of the {len(vault.key_ids)} keys in RELAY_SECRET_KEYS {'is' if one else 'are'} retired"
-        notes.append(f"{which} ({names}): nothing needs {'it' if one else 'them'} any more, and it can be removed")
+        notes.append(f"{which} ({names}). You can remove {'it' if one else 'them'}.")
     return notes
 
 
 def called(key: StoredKey) -> str:
-    """A key by its place and by enough of its fingerprint to tell it from the others."""
+    """Identify a key by its position and a prefix of its fingerprint."""
     return f"key {key.position}, fingerprint {key.fingerprint[:8]}"
 
 
 async def tell_of_keys(database: Database, vault: Vault) -> None:
-    """Log them at the start of a service. Raises `CannotRun`."""
+    """Log the warnings at service startup. May raise `CannotRun`."""
     try:
         notes = await key_notes(database, vault, ask=False)
     except StoreUnavailable as fault:

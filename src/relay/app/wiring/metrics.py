@@ -1,7 +1,4 @@
-"""A worker's numbers.
-
-Owns opening the slot and closing it. Invariant: a worker that cannot keep its numbers does not start.
-"""
+"""Open and close a worker's metrics. A worker that cannot store its metrics does not start."""
 
 from __future__ import annotations
 
@@ -16,11 +13,11 @@ from relay.process.errors import CannotRun
 
 @contextmanager
 def numbers_of(process: Process, work: Work) -> Iterator[Metrics]:
-    """The metrics of this worker, in the slot that it was given. Raises `CannotRun` on entering."""
+    """Yield the metrics stored in the worker's slot. Entering may raise `CannotRun`."""
     try:
         metrics = Metrics(process, slot=work.slot, consumers=work.settings.metric_consumers)
     except OSError as fault:
-        raise CannotRun(f"the metrics cannot be kept: {fault}; make room in the folder for temporary files") from fault
+        raise CannotRun(f"Cannot store metrics: {fault}. Free up space in the temporary directory.") from fault
     try:
         yield metrics
     finally:

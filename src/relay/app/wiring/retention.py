@@ -1,7 +1,4 @@
-"""How long things are kept, by the settings: dispatchers see to it, and the doctor looks whether they do.
-
-Owns the way from settings to windows.
-"""
+"""Build the retention periods that dispatchers enforce and `relay doctor` checks."""
 
 from __future__ import annotations
 
@@ -10,7 +7,6 @@ from relay.store.maintenance.retention import Windows
 
 
 def windows_of(settings: Settings) -> Windows:
-    """How long things are kept, by these settings."""
     return Windows(
         delivered_days=settings.retain_delivered_days,
         dead_days=settings.retain_dead_days,

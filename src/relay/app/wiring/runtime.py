@@ -1,7 +1,4 @@
-"""The world as the acting rooms get it: clocks, chance and sleep.
-
-Owns the one `Ambient` of the product. Invariant: nothing else in the package makes one, but tests.
-"""
+"""The real clocks, randomness and sleep. Only this module and tests create an `Ambient`."""
 
 from __future__ import annotations
 
@@ -15,11 +12,11 @@ from relay.domain.runtime import Ambient
 
 
 def ambient() -> Ambient:
-    """The real clocks, the system's random bytes, and a generator seeded by it for what needs no secrecy (jitter)."""
+    """Return the system's clocks and random bytes, with a seeded non-cryptographic generator for jitter."""
     return Ambient(
         now=lambda: datetime.now(UTC),
         monotonic=time.monotonic,
         entropy=os.urandom,
-        draw=random.Random(os.urandom(16)).random,  # noqa: S311 - jitter needs no secrecy
+        draw=random.Random(os.urandom(16)).random,  # noqa: S311 - Jitter is not security-sensitive.
         sleep=asyncio.sleep,
     )

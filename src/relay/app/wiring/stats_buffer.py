@@ -1,8 +1,7 @@
-"""What this process has seen of the signals, added to what the database keeps of them.
+"""Buffer a process's signal statistics and periodically add them to the database.
 
-Owns one loop, and what was counted since it last wrote. It writes some seconds after something happened, and not at all
-while nothing does. Invariants: nobody whose happening is counted ever waits for it, whatever becomes of the database;
-what could not be written is written with what comes next, and what is left at the end of the block is written then.
+Counting never waits for the database, and an idle process writes nothing. Counts from a failed write are included in
+the next one, and a final write happens at shutdown.
 """
 
 from __future__ import annotations
@@ -34,11 +33,11 @@ from relay.store.history.signals import ADDED_UP_AT_ONCE, Signals
 EVERY_SECONDS = 10.0
 
 LAST_SECONDS = 2.0
-"""How long the end of a process waits for its last write."""
+"""How long shutdown waits for the final write."""
 
 
 class Tally:
-    """Counts what happens in one process, and writes it down."""
+    """A telemetry listener that counts events in memory and flushes the counts to the database."""
 
     def __init__(self, store: Signals, ambient: Ambient) -> None:
         self._store = store
@@ -54,8 +53,8 @@ class Tally:
         }
 
     def __call__(self, happening: Happening) -> None:
-        """Count what happened, if it is of the signals."""
-        # asked by its type alone: most of what happens is not, and this runs on the hot path
+        """Count the event if it contributes to a signal."""
+        # Look up by exact type, because this runs on the hot path and most events are irrelevant.
         handler = self._handlers.get(type(happening))
         if handler is not None:
             handler(happening)
@@ -75,15 +74,18 @@ class Tally:
         self._has_unrouted |= happening.reason is DeadReason.NO_ROUTE
 
     async def run(self, emit: Listener) -> None:
-        """Write every few seconds until cancelled. Raises `StoreUnavailable`."""
+        """Flush periodically until canceled. May raise `StoreUnavailable`."""
         while True:
             await self._ambient.sleep(EVERY_SECONDS)
             await self.write()
             emit(LoopSucceeded(Loop.TALLY))
 
     async def write(self) -> None:
-        """Write what was counted since the last time. Raises `StoreUnavailable`; some of it may be written then, and
-        what the database has taken without a word is written twice."""
+        """Write the counts gathered since the last flush.
+
+        May raise `StoreUnavailable` after a partial write. Counts that were committed without confirmation are written
+        twice.
+        """
         if self._has_commits:
             counts, self._commits, self._has_commits = self._commits, [0] * signals.BUCKETS, False
             try:
@@ -99,13 +101,13 @@ class Tally:
                 self._acks += acks
                 raise
         if self._has_unrouted:
-            # where no dispatcher runs, nobody else adds up what is noted
+            # Roll up dead letters here too, because no dispatcher may be running.
             self._has_unrouted = await self._store.add_up_dead_letters() == ADDED_UP_AT_ONCE
 
 
 @asynccontextmanager
 async def tallying(tally: Tally, world: Ambient, emit: Listener) -> AsyncIterator[None]:
-    """Write inside the block what the tally counts, and at its end what is left."""
+    """Flush the buffer periodically during the block and once when it exits."""
     writing = asyncio.create_task(
         supervise({Loop.TALLY: lambda: tally.run(emit)}, ambient=world, emit=emit), name="tallying"
     )
@@ -118,4 +120,4 @@ async def tallying(tally: Tally, world: Ambient, emit: Listener) -> AsyncIterato
             async with asyncio.timeout(LAST_SECONDS):
                 await tally.write()
         except (StoreUnavailable, TimeoutError) as fault:
-            emit(LoopHeldUp(Loop.TALLY, f"what was counted last is lost: {fault}", 0.0))
+            emit(LoopHeldUp(Loop.TALLY, f"The last statistics were not saved: {fault}", 0.0))

@@ -1,8 +1,7 @@
-"""What a process loses of its own accounts of itself: log lines and spans that nobody takes.
+"""Connect a worker's metrics, logs and traces, and report dropped log lines and spans.
 
-Owns the look at their number, and the end of the spans. Whoever drops them does so on a thread that must not touch the
-numbers; here it becomes a happening, on the event loop. Invariant: what was dropped by the end of the block has been
-told, and that end waits for a collector no longer than `FLUSH_SECONDS`.
+Drops happen on threads that must not update metrics, so the event loop polls the counts and emits events. All drops are
+reported by shutdown, which waits at most `FLUSH_SECONDS` for the collector.
 """
 
 from __future__ import annotations
@@ -23,14 +22,13 @@ from relay.observability.metrics import Metrics
 from relay.observability.tracing.spans import Export, Spans
 
 LOOK_SECONDS = 5.0
-"""How often it is looked at."""
 
 FLUSH_SECONDS = 2.0
-"""How long the end of a process waits for the collector to take the last spans."""
+"""How long shutdown waits for the collector to accept the last spans."""
 
 
 def spans_of(process: Process, endpoint: str | None) -> Spans | None:
-    """The spans of this process, if a collector is set. What they need is imported only then, on their own thread."""
+    """Return the span exporter, if a collector is configured. Its libraries are imported lazily on its own thread."""
 
     def connect() -> Export:
         collector: Export = import_module("relay.observability.tracing.otlp").Collector(
@@ -42,8 +40,7 @@ def spans_of(process: Process, endpoint: str | None) -> Spans | None:
 
 
 def emit_to(metrics: Metrics, lines: Lines, spans: Spans | None, tally: Tally) -> Broadcast:
-    """Who is told of what happens in this process: its numbers, its log, what it adds to the signals, and its spans, if
-    it has any."""
+    """Return a listener that sends each telemetry event to the metrics, logs, statistics and traces."""
     listeners: tuple[Listener, ...] = (metrics.listener, log_listener(tell=lines.tell), tally)
     return Broadcast(listeners if spans is None else (*listeners, spans))
 
@@ -52,16 +49,16 @@ def emit_to(metrics: Metrics, lines: Lines, spans: Spans | None, tally: Tally) -
 async def accounts(
     lines: Lines, spans: Spans | None, tally: Tally, world: Ambient, emit: Listener
 ) -> AsyncIterator[None]:
-    """Inside the block the tally is written down; what is dropped is told, also of what its end tells."""
+    """Flush statistics and report drops during the block, including drops caused by the final flush."""
     async with watched(lines, spans, emit), tallying(tally, world, emit):
         yield
 
 
 @asynccontextmanager
 async def watched(lines: Lines, spans: Spans | None, emit: Listener) -> AsyncIterator[None]:
-    """Tell inside the block, and at its end, what was dropped since this was last told."""
+    """Report dropped log lines and spans periodically and when the block exits."""
     watch = _Watch(lines, spans, emit)
-    looking = asyncio.create_task(watch.run(), name="watching what is dropped")
+    looking = asyncio.create_task(watch.run(), name="drop monitor")
     try:
         yield
     finally:
