@@ -1,8 +1,7 @@
-"""A local PostgreSQL that Relay starts and stops by itself: one server, or three of which two hold every commit.
+"""A local PostgreSQL that Relay manages: one server, or a primary with two standbys.
 
-Owns everything below ``DIR/pg`` of the data folder: making a database, starting its server, recovering after a crash,
-stopping it. What is in the database is the store's. Invariant: a server is reached over a unix socket with a password
-only, and no permission of any folder that was there before is changed.
+This package manages everything under `DIR/pg`: it creates, starts, recovers and stops the servers. They accept only
+password logins over a Unix socket. The permissions of existing directories are never changed.
 """
 
 from relay.tools.embedded.address import running_dsn

@@ -1,9 +1,7 @@
-"""Under whose name PostgreSQL runs.
+"""Choose the account that runs PostgreSQL, which cannot run as root.
 
-Owns the change of user that root needs, since PostgreSQL refuses to run as root. Invariant: no permission of any
-folder is changed for it. Where a folder on the way is closed to the server's account, the server gets one capability
-instead, the weakest that does, and it is found by trying rather than by reading mode bits, which know nothing of
-access lists.
+Relay never changes the permissions of existing directories. If the account cannot reach the data directory, the server
+gets the weakest Linux capability that works. Relay finds it by trial, because mode bits do not reflect ACLs.
 """
 
 from __future__ import annotations
@@ -24,19 +22,19 @@ from relay.tools.embedded.errors import NoUsableAccount, StartFailed
 from relay.tools.embedded.programs import Programs, environment
 
 SERVICE_ACCOUNTS = ("relay", "postgres", "nobody")
-"""The accounts that root gives a new server to, best first. None is ever created."""
+"""The accounts that root may use for a new server, in order of preference. Relay never creates one."""
 
 _PROBE_LIMIT = 30.0
 _OUTPUT_SHOWN = 1500
 _LOOK_SECONDS = 0.1
-"""How often whoever waits for a program is asked whether they still do."""
+"""How often to check for cancellation while a program runs."""
 
 Heard = Callable[[bytes], None]
-"""Is told all that a program has written so far."""
+"""Receives all of a program's output so far."""
 
 
 class Way(Enum):
-    """How a program comes to run under the server's account; the values are the names of Linux capabilities."""
+    """How a program is run under the server's account. The last two values are Linux capability names."""
 
     AS_WE_ARE = "none, since this is the account already"
     PLAINLY = "none"
@@ -46,7 +44,7 @@ class Way(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Account:
-    """A user of this machine; `name` is its number if it has none."""
+    """An operating system user. `name` is the uid if the user has no name."""
 
     name: str
     uid: int
@@ -54,22 +52,21 @@ class Account:
 
     @property
     def is_us(self) -> bool:
-        """Whether this process runs under it."""
+        """Whether this process runs as this account."""
         return self.uid == os.geteuid()
 
     @property
     def gift(self) -> tuple[int, int] | None:
-        """To whom, as (uid, gid), what we make for the server has to be given; None if it stays with us."""
+        """The (uid, gid) that must own the server's files, or None if that is the current user."""
         return None if self.is_us else (self.uid, self.gid)
 
 
 def current_account() -> Account:
-    """The account of this process."""
     return _account_of(os.geteuid(), os.getegid())
 
 
 def service_account() -> Account:
-    """The first of `SERVICE_ACCOUNTS` that exists here. Raises `NoUsableAccount`."""
+    """Return the first of `SERVICE_ACCOUNTS` that exists, or raise `NoUsableAccount`."""
     for name in SERVICE_ACCOUNTS:
         try:
             entry = pwd.getpwnam(name)
@@ -78,15 +75,15 @@ def service_account() -> Account:
         if entry.pw_uid != 0:
             return Account(name, entry.pw_uid, entry.pw_gid)
     raise NoUsableAccount(
-        f"PostgreSQL does not run as root, and this machine has none of the accounts {', '.join(SERVICE_ACCOUNTS)};"
-        " create one of them, or run Relay as an ordinary user"
+        f"PostgreSQL cannot run as root, and none of the accounts {', '.join(SERVICE_ACCOUNTS)} exists. Create "
+        "one of them, or run Relay as a non-root user."
     )
 
 
 def account_for(cluster: Path) -> Account:
-    """Who is to run the server of that data folder: its owner if it exists, else us, or for root a service account.
+    """Return the data directory's owner. For a new directory, return the current user, or a service account for root.
 
-    Raises `NoUsableAccount`, also if the folder's owner is neither us nor someone whom we can become.
+    Raise `NoUsableAccount` if this process cannot run PostgreSQL as that account.
     """
     ours = current_account()
     try:
@@ -96,11 +93,11 @@ def account_for(cluster: Path) -> Account:
     owner = _account_of(status.st_uid, status.st_gid)
     if owner.uid == 0:
         raise NoUsableAccount(
-            f"{cluster} belongs to root, under whom PostgreSQL does not run;"
-            f" give it to the account that shall run it, with chown -R, for example to {SERVICE_ACCOUNTS[-1]}"
+            f"{cluster} is owned by root, and PostgreSQL cannot run as root. Use `chown -R` to give it to "
+            f"another account, such as {SERVICE_ACCOUNTS[-1]}."
         )
     if ours.uid not in (0, owner.uid):
-        raise NoUsableAccount(f"{cluster} belongs to {owner.name}; run Relay as {owner.name}, not as {ours.name}")
+        raise NoUsableAccount(f"{cluster} is owned by {owner.name}. Run Relay as {owner.name}, not as {ours.name}.")
     return owner
 
 
@@ -109,8 +106,8 @@ def _account_for_a_new_folder(ours: Account) -> Account:
         return service_account()
     if ours.name == str(ours.uid):
         raise NoUsableAccount(
-            f"user {ours.uid} has no name on this machine, and PostgreSQL's initdb asks for one;"
-            " add a line for it to /etc/passwd, or run Relay under a user that has one"
+            f"User {ours.uid} has no name, which PostgreSQL's initdb requires. Add it to /etc/passwd, or run "
+            "Relay as a named user."
         )
     return ours
 
@@ -130,10 +127,10 @@ class Runner:
     programs: Programs
     way: Way
     given_up: Callable[[], bool] = bool
-    """Whether whoever waits for a program has lost patience; by itself nobody does."""
+    """Returns true when the caller has canceled. The default never does."""
 
     def command(self, program: str, *arguments: str) -> list[str]:
-        """The argument list that runs one of the programs under the account."""
+        """Return the command line that runs a program under the account."""
         plain = [self.programs.path(program), *arguments]
         match self.way:
             case Way.AS_WE_ARE | Way.PLAINLY:
@@ -150,7 +147,7 @@ class Runner:
         output: IO[bytes] | int = subprocess.PIPE,
         more_environment: Mapping[str, str] | None = None,
     ) -> subprocess.Popen[bytes]:
-        """Start a program in a session of its own, so that the terminal's Ctrl-C passes it by. Raises `OSError`."""
+        """Start a program in its own session, so that it does not receive Ctrl-C. May raise `OSError`."""
         plainly = self.way is Way.PLAINLY
         return subprocess.Popen(
             self.command(program, *arguments),
@@ -175,16 +172,14 @@ class Runner:
         more_environment: Mapping[str, str] | None = None,
         heard: Heard | None = None,
     ) -> str:
-        """Run a program to its end with `text` as its input and return its output; `heard` is told what there is of it
-        now and then.
+        """Run a program with `text` as its input and return its output. `on_output` is called periodically.
 
-        Raises `StartFailed` with the output's end if it fails, and if it takes longer than `seconds` or is given up;
-        then it is killed.
+        Raise `StartFailed` if the program fails, times out or is canceled. In the last two cases it is killed.
         """
         try:
             process = self.spawn(program, *arguments, stdin=subprocess.PIPE, more_environment=more_environment)
         except (OSError, subprocess.SubprocessError) as fault:
-            raise StartFailed(f"{program} could not be started as {self.account.name}: {fault}") from fault
+            raise StartFailed(f"Cannot start {program} as {self.account.name}: {fault}") from fault
         with process:
             try:
                 output = self._output_of(process, program, text, seconds, heard).decode(errors="replace")
@@ -204,20 +199,20 @@ class Runner:
             try:
                 return process.communicate(given, timeout=min(_LOOK_SECONDS, seconds))[0]
             except subprocess.TimeoutExpired as fault:
-                given = None  # it has been taken over, and goes on
+                given = None  # `communicate` keeps the input from the first call.
                 if heard is not None:
                     heard(fault.output or b"")
                 if self.given_up():
-                    raise StartFailed(f"{program} was given up before it had ended") from fault
+                    raise StartFailed(f"{program} was canceled.") from fault
                 if time.monotonic() >= ends:
-                    raise StartFailed(f"{program} took longer than {seconds:.0f} s") from fault
+                    raise StartFailed(f"{program} timed out after {seconds:.0f} s.") from fault
 
 
 def _with_capability(account: Account, capability: str) -> list[str]:
-    """The beginning of a command that becomes `account` and keeps one capability, and that for good.
+    """Return a command prefix that switches to `account` and permanently keeps one capability.
 
-    PostgreSQL looks for its own programs with access(2), which ignores capabilities of ordinary users unless the
-    secure bit ``no_setuid_fixup`` is set.
+    PostgreSQL locates its programs with access(2), which ignores a non-root user's capabilities unless the secure bit
+    `no_setuid_fixup` is set.
     """
     return [
         shutil.which("setpriv") or "setpriv",
@@ -233,10 +228,10 @@ def _with_capability(account: Account, capability: str) -> list[str]:
 
 
 def find_runner(account: Account, programs: Programs, probe: Path) -> Runner:
-    """Find the weakest way in which the account can run the programs and use a folder beside its own.
+    """Find the least privileged mode in which the account can run PostgreSQL and read `probe`.
 
-    `probe` is a folder that belongs to the account and holds an empty ``postgresql.conf``: the server itself is asked
-    to read it. Raises `NoUsableAccount` with the folder that is in the way.
+    `probe` is a directory that the account owns, containing an empty `postgresql.conf`. If no mode works, raise
+    `NoUsableAccount` naming the inaccessible directory.
     """
     if account.is_us:
         return Runner(account, programs, Way.AS_WE_ARE)
@@ -246,7 +241,7 @@ def find_runner(account: Account, programs: Programs, probe: Path) -> Runner:
         try:
             runner.run("postgres", "-D", str(probe), "-C", "port", seconds=_PROBE_LIMIT)
         except StartFailed as trouble:
-            troubles.append(f"with capability {way.value}: {trouble}")
+            troubles.append(f"With capability {way.value}: {trouble}")
         else:
             return runner
     raise NoUsableAccount(_in_the_way(account, programs, probe) + "\n" + "\n".join(troubles))
@@ -255,22 +250,22 @@ def find_runner(account: Account, programs: Programs, probe: Path) -> Runner:
 def _in_the_way(account: Account, programs: Programs, probe: Path) -> str:
     closed = closed_folder(probe, account) or closed_folder(programs.folder / "postgres", account)
     if closed is None:
-        return f"PostgreSQL does not run as root, and could not be run as {account.name} either:"
+        return f"PostgreSQL cannot run as root, and running it as {account.name} failed:"
     return (
-        f"PostgreSQL does not run as root, and {account.name}, under whom it would run, may not enter {closed}."
-        " Relay changes no permissions there. Use a data folder, and an installation of Relay, that"
-        f" {account.name} can reach (below /var/lib and /opt, say); or run Relay as an ordinary user; or allow this"
-        " process the capabilities DAC_READ_SEARCH and SETPCAP and install setpriv (package util-linux)."
+        f"PostgreSQL cannot run as root, and its account {account.name} cannot enter {closed}. Relay does not "
+        f"change permissions there. Put Relay and its data directory where {account.name} can reach them (such "
+        "as /opt and /var/lib), run Relay as a non-root user, or grant this process the capabilities "
+        "DAC_READ_SEARCH and SETPCAP and install setpriv (package util-linux)."
     )
 
 
 def closed_folder(path: Path, account: Account) -> Path | None:
-    """The outermost folder above `path` that the mode bits close to the account, or None. Raises `OSError`."""
+    """Return the outermost ancestor of `path` whose mode bits block the account, if any. May raise `OSError`."""
     return next((folder for folder in reversed(path.parents) if not lets_through(folder.stat(), account)), None)
 
 
 def lets_through(folder: os.stat_result, account: Account) -> bool:
-    """Whether the mode bits of a folder let the account pass; only the closest bit counts, not the wider ones."""
+    """Return whether the account has execute permission. Only the most specific of user, group and other applies."""
     if folder.st_uid == account.uid:
         bit = 0o100
     elif folder.st_gid == account.gid:

@@ -1,7 +1,6 @@
-"""Where the running database is.
+"""Build the connection URL of a running embedded database.
 
-Owns the address that Relay's own processes connect to. Invariant: with replicas there is one address for all of them,
-which stays right when another one becomes the primary.
+With replicas, one URL lists all servers and selects the primary, so it stays valid after a failover.
 """
 
 from __future__ import annotations
@@ -18,10 +17,10 @@ from relay.tools.embedded.sockets import choose_sockets
 
 
 def running_dsn(data_dir: Path) -> str | None:
-    """The owner's address of the database that runs in that folder, started by whichever process; None if none runs.
+    """Return the owner's URL for the database running in this directory, or None if none is running.
 
-    With replicas it names all of them, and means the one that takes writes, whichever that is when it is used. The
-    server may still be recovering, and then tells each client so. Raises `EmbeddedFault` if the folder is closed to us.
+    The server may have been started by another process and may still be recovering. Raise `EmbeddedFault` if the
+    directory is inaccessible.
     """
     layout = Layout(data_dir)
     with told_in_words(layout):
@@ -30,8 +29,8 @@ def running_dsn(data_dir: Path) -> str | None:
             return None
         credentials = read_credentials(layout.credentials)
         if credentials is None:
-            raise DataFolderRefused(f"{layout.credentials} is missing; restart Relay, which sets new passwords")
-        # one that is being built, or built anew, may be the primary later
+            raise DataFolderRefused(f"{layout.credentials} is missing. Restart Relay to set new passwords.")
+        # Include replicas that are still being built, because one may become the primary.
         names = REPLICAS if there != REPLICAS[:1] else there
         return credentials.url(*(_sockets(Layout(data_dir, name), there) for name in names))
 
@@ -43,7 +42,7 @@ def _answers(layout: Layout) -> bool:
 
 
 def _sockets(layout: Layout, there: tuple[str, ...]) -> Path:
-    """The folder of a server's socket: what the server says, or where it will be."""
+    """Return a running server's socket directory, or the one it will use."""
     running = Postmaster.running(layout.cluster)
     said = running.said() if running is not None else None
     if said is not None and said.sockets:

@@ -1,7 +1,4 @@
-"""The passwords of the embedded server.
-
-Owns the file that holds them. Invariant: the file is readable by its owner alone and is complete whenever it exists.
-"""
+"""The embedded server's passwords. Their file is written atomically and only its owner can read it."""
 
 from __future__ import annotations
 
@@ -19,10 +16,10 @@ OWNER = "relay"
 """The role that owns the database, and the database's name."""
 
 SUPERUSER = "postgres"
-"""The role that PostgreSQL makes for itself. Relay's own processes never use it."""
+"""PostgreSQL's bootstrap role. Gateways and dispatchers never use it."""
 
 PORT = 5432
-"""Part of the socket's name; nothing listens on a port."""
+"""Used only in the socket's name. The server does not listen on TCP."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,13 +31,13 @@ class Credentials:
 
     @classmethod
     def new(cls) -> Credentials:
-        """Make passwords of 192 random bits, in hexadecimal digits, so that no syntax needs them quoted."""
+        """Generate 192-bit passwords in hexadecimal, which never needs quoting."""
         return cls(Secret(secrets.token_hex(24)), Secret(secrets.token_hex(24)))
 
     def url(self, *sockets: Path, superuser: bool = False) -> str:
-        """The ``postgresql://`` address of the database for the owner or the superuser. It holds the password.
+        """Return the connection URL, including the password, for the owner or the superuser.
 
-        `sockets` has the folder of each server's socket; of several, the one that takes writes is meant.
+        `sockets` lists each server's socket directory. With several, the URL selects the one that accepts writes.
         """
         role, password = (SUPERUSER, self.superuser) if superuser else (OWNER, self.owner)
         folders = ",".join(quote(str(folder)) for folder in sockets)
@@ -49,7 +46,7 @@ class Credentials:
 
 
 def read_credentials(path: Path) -> Credentials | None:
-    """Read the file; None if there is none. Raises `DataFolderRefused` if it holds something else, or `OSError`."""
+    """Read the file, or return None if it is missing. May raise `DataFolderRefused` or `OSError`."""
     try:
         fields = json.loads(path.read_text(encoding="utf-8"))
         return Credentials(Secret(fields["owner"]), Secret(fields["superuser"]))
@@ -57,11 +54,11 @@ def read_credentials(path: Path) -> Credentials | None:
         return None
     except (ValueError, TypeError, KeyError) as fault:
         raise DataFolderRefused(
-            f"{path} does not hold Relay's passwords for its database; remove it, and the next start makes new ones"
+            f"{path} is not a valid password file. Delete it, and the next start sets new passwords."
         ) from fault
 
 
 def write_credentials(path: Path, credentials: Credentials) -> None:
-    """Write the file in one step, for its owner alone. Raises `OSError`."""
+    """Write the password file atomically. May raise `OSError`."""
     fields = {"owner": credentials.owner.expose(), "superuser": credentials.superuser.expose()}
     place(path, json.dumps(fields) + "\n")

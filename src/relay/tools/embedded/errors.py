@@ -1,30 +1,27 @@
-"""What can go wrong with the embedded server, in words for the person who started it.
-
-Owns the exceptions of this room. Invariant: each message names the folder or process concerned and what to do.
-"""
+"""Errors of the embedded server. Each message names the affected directory or process and says what to do."""
 
 from __future__ import annotations
 
 
 class EmbeddedFault(Exception):
-    """Something in the world keeps the embedded server from doing what was asked."""
+    """The base class for failures to start, query or stop the embedded server."""
 
 
 class DataFolderRefused(EmbeddedFault):
-    """The data folder cannot be used as it is; nothing in it was changed."""
+    """The data directory cannot be used. Nothing in it was changed."""
 
 
 class ServerInUse(EmbeddedFault):
-    """Another process has the server of this folder, or may have it."""
+    """Another process is managing this server, or may be."""
 
 
 class NoUsableAccount(EmbeddedFault):
-    """Relay runs as root, and no account was found under which PostgreSQL could run."""
+    """No account is available to run PostgreSQL, which cannot run as root."""
 
 
 class StartFailed(EmbeddedFault):
-    """One of PostgreSQL's programs failed or took longer than its limit; the message ends with its output."""
+    """A PostgreSQL program failed or timed out. The message ends with its output."""
 
 
 class StopFailed(EmbeddedFault):
-    """The server did not end, not even when it was killed."""
+    """The server did not exit, even after SIGKILL."""

@@ -1,7 +1,6 @@
-"""Files that appear whole.
+"""Durable file writes that do not follow symlinks.
 
-Owns the one way in which this room writes a file. Invariant: no reader ever sees half of one, and no link that
-somebody put at its place is followed, which matters where root writes into a folder that belongs to another account.
+Not following symlinks matters when root writes into a directory that another account owns.
 """
 
 from __future__ import annotations
@@ -11,9 +10,9 @@ from pathlib import Path
 
 
 def place(path: Path, text: str, *, owner: tuple[int, int] | None = None) -> None:
-    """Write `text` to `path` with mode 0600, replacing what is there in one step, and see it onto the disk.
+    """Atomically and durably replace `path` with a file of mode 0600.
 
-    `owner` is the (uid, gid) to give it to. Raises `OSError`.
+    `owner` is the (uid, gid) to assign. May raise `OSError`.
     """
     draft = path.with_name(f"{path.name}.new")
     draft.unlink(missing_ok=True)
@@ -29,7 +28,7 @@ def place(path: Path, text: str, *, owner: tuple[int, int] | None = None) -> Non
 
 
 def append(path: Path, text: str) -> None:
-    """Add `text` to the end of a file that exists, and see it onto the disk. Raises `OSError`."""
+    """Durably append to an existing file. May raise `OSError`."""
     descriptor = os.open(path, os.O_WRONLY | os.O_APPEND | os.O_NOFOLLOW)
     with os.fdopen(descriptor, "a", encoding="utf-8") as file:
         file.write(text)
@@ -38,9 +37,7 @@ def append(path: Path, text: str) -> None:
 
 
 def settle(folder: Path) -> None:
-    """See the folder's list of names onto the disk, so that a rename in it survives a loss of power. Raises
-    `OSError`.
-    """
+    """Flush a directory, so that a rename in it survives a power loss. May raise `OSError`."""
     descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
     try:
         os.fsync(descriptor)
@@ -49,7 +46,7 @@ def settle(folder: Path) -> None:
 
 
 def read_or_none(path: Path) -> str | None:
-    """The text of a file, or None if it does not exist. Raises `OSError`."""
+    """Return a file's text, or None if it does not exist. May raise `OSError`."""
     try:
         return path.read_text(encoding="utf-8", errors="replace")
     except (FileNotFoundError, NotADirectoryError):

@@ -1,7 +1,6 @@
-"""One question to a server.
+"""Query a running server with `psql` over its Unix socket.
 
-Owns the way in which this room asks a running server something: PostgreSQL's own ``psql``, over the unix socket, with
-a password. Invariant: no password is on a command line, and every question has a bound.
+Every query has a timeout, and passwords never appear on a command line.
 """
 
 from __future__ import annotations
@@ -16,20 +15,19 @@ from relay.tools.embedded.errors import EmbeddedFault
 from relay.tools.embedded.programs import Programs, environment
 
 QUERY_SECONDS = 30.0
-"""How long a server may take for an answer, unless told otherwise."""
 
 _OPTIONS = ("--no-psqlrc", "--no-password", "--quiet", "--tuples-only", "--no-align", "--field-separator=\t")
-# A question that writes something waits for no standby: it may be about the standbys.
+# Writes must not wait for standbys, because the statement may be what repairs them.
 _SESSION = "-c synchronous_commit=local -c client_min_messages=error"
 
 
 class NoAnswer(EmbeddedFault):
-    """A server refused a question or did not answer it in time; the message has its words."""
+    """A query failed or timed out. The message contains the server's error."""
 
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """The line to one server, as the superuser or, with `role`, as somebody else."""
+    """A client for one server, which logs in as the superuser unless `role` is given."""
 
     programs: Programs
     sockets: Path
@@ -37,9 +35,9 @@ class Line:
     role: str = SUPERUSER
 
     def ask(self, statement: str, *, seconds: float = QUERY_SECONDS) -> list[list[str]]:
-        """Run one statement and return its rows as text. Raises `NoAnswer`.
+        """Run one statement and return its rows as text. May raise `QueryFailed`.
 
-        The login is by SCRAM and nothing else, in which the server proves that it knows the password, too: it is ours.
+        SCRAM is required, because it also proves that the server knows the password and is not an impostor.
         """
         login = environment(
             PGHOST=str(self.sockets),
@@ -57,15 +55,13 @@ class Line:
         except subprocess.CalledProcessError as fault:
             raise NoAnswer(fault.stderr.strip()) from fault
         except (OSError, subprocess.TimeoutExpired) as fault:
-            raise NoAnswer(f"no answer: {fault}") from fault
+            raise NoAnswer(f"No response: {fault}") from fault
         return [line.split("\t") for line in done.stdout.splitlines()]
 
 
 def owners_line(programs: Programs, sockets: Path, credentials: Credentials) -> Line:
-    """The line to a server as the database's owner."""
     return Line(programs, sockets, credentials.owner, OWNER)
 
 
 def superusers_line(programs: Programs, sockets: Path, credentials: Credentials) -> Line:
-    """The line to a server as its superuser."""
     return Line(programs, sockets, credentials.superuser)

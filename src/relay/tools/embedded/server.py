@@ -1,8 +1,4 @@
-"""One embedded server, as its user sees it.
-
-Owns the handle: what is held between a start and the stop, and the server's addresses. The steps of a start are
-`starting`'s. Invariant: a start that raises leaves nothing running that did not run before.
-"""
+"""A handle to one embedded server. A failed start leaves no new process running."""
 
 from __future__ import annotations
 
@@ -22,14 +18,14 @@ from relay.tools.embedded.sockets import discard_sockets
 
 
 def silently(_: str) -> None:
-    """Report nothing."""
+    """Discard a progress message."""
 
 
 class EmbeddedServer:
-    """One PostgreSQL server in ``DIR/pg/<replica>``, for the processes of this machine.
+    """One local PostgreSQL server in `DIR/pg/<replica>`.
 
-    `connections` may be open at once. `settings` are added to Relay's own, and win; tests use it, the product leaves it
-    alone. `group` says with whom it replicates. Nothing happens before `start`. Not for several threads at once.
+    `connections` sets `max_connections`. `settings` override Relay's defaults and are meant for tests. `group`
+    configures replication. Nothing happens until `start` is called. This class is not thread-safe.
     """
 
     def __init__(
@@ -47,23 +43,23 @@ class EmbeddedServer:
 
     @property
     def dsn(self) -> str:
-        """The address of the database for its owner, password included. Raises `EmbeddedFault` unless started."""
+        """The owner's connection URL, including the password. Raises `EmbeddedFault` if the server is not started."""
         running = self._require()
         return running.credentials.url(running.sockets)
 
     @property
     def superuser_dsn(self) -> str:
-        """The same for the superuser: for tests and repairs, never for Relay's own work."""
+        """The superuser's connection URL, for tests and repairs only."""
         running = self._require()
         return running.credentials.url(running.sockets, superuser=True)
 
     @property
     def pid(self) -> int:
-        """The process number of the server. Raises `EmbeddedFault` unless started."""
+        """The server's process id. Raises `EmbeddedFault` if the server is not started."""
         return self._require().postmaster.pid
 
     def line(self) -> Line:
-        """The way to ask it something as its superuser. Raises `EmbeddedFault` unless started."""
+        """Return a superuser client. Raise `EmbeddedFault` if the server is not started."""
         return self._require().line()
 
     def start(
@@ -74,19 +70,16 @@ class EmbeddedServer:
         model: EmbeddedServer | None = None,
         anew: bool = False,
     ) -> None:
-        """Bring the server up, and return when it takes queries; `on_progress` is told what takes time.
+        """Start the server, if it is not started yet, and return when it accepts queries. May raise `EmbeddedFault`.
 
-        Setting `give_up`, from another thread, ends a start that takes too long for somebody.
-
-        A new folder gets a new database, or with `model`, a server that runs, a copy of its as a standby; `anew`
-        replaces the folder that is there. A server that was killed recovers first, however long that takes within
-        `cluster.RECOVERY_SECONDS`. A server that still runs, because only Relay was killed, is taken over. Does
-        nothing if it is started already. Raises `EmbeddedFault`, and then nothing runs that did not run before.
+        A missing data directory is initialized, or copied from the running server `source` as a standby. `rebuild`
+        replaces an existing directory. A crashed server recovers first, and one left running by a killed Relay is
+        adopted. Set `cancel` from another thread to abort.
         """
         self.start_for(Waiting(on_progress, give_up.is_set if give_up is not None else bool), model=model, anew=anew)
 
     def start_for(self, waiting: Waiting, *, model: EmbeddedServer | None = None, anew: bool = False) -> None:
-        """The same for somebody who has a `Waiting` already."""
+        """Like `start`, but with an existing `Waiting`."""
         if self._running is None:
             copied = None if model is None else Model(model._layout.cluster, model._require())
             with told_in_words(self._layout), contextlib.ExitStack() as undo:
@@ -94,10 +87,9 @@ class EmbeddedServer:
                 undo.pop_all()
 
     def stop(self, *, hard: bool = False) -> None:
-        """Stop the server: in order, and if that takes too long, or with `hard`, as by a crash. Does nothing if it is
-        not started.
+        """Stop the server if it is started. Raise `EmbeddedFault` if it does not exit.
 
-        Raises `EmbeddedFault` if it does not end.
+        A fast shutdown is tried first, unless `immediate` is set.
         """
         running, self._running = self._running, None
         if running is None:
@@ -110,14 +102,14 @@ class EmbeddedServer:
 
     @property
     def started(self) -> bool:
-        """Whether it was started, and not stopped since; it may have died."""
+        """Whether the server was started and not stopped. It may have crashed since."""
         return self._running is not None
 
     def alive(self) -> bool:
-        """Whether the server that was started still runs; False also if none was, or if it was stopped."""
+        """Return whether the server was started and is still running."""
         return self._running is not None and self._running.postmaster.alive()
 
     def _require(self) -> Running:
         if self._running is None:
-            raise EmbeddedFault(f"the server in {self._layout.cluster} is not started")
+            raise EmbeddedFault(f"The server in {self._layout.cluster} is not started.")
         return self._running

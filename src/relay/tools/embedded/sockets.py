@@ -1,7 +1,7 @@
-"""The folder of the server's unix socket.
+"""Choose and create the directory for the server's Unix socket.
 
-Owns the choice of that folder. Invariant: only the server's account and the user (or, for root, the group) of the
-Relay process that starts it can enter the folder, so nobody else gets as far as being asked for a password.
+Only the server's account and Relay's user (or, for root, its group) can enter it, so other users cannot even attempt to
+log in.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ from relay.tools.embedded.layout import Layout
 
 SOCKET_NAME = f".s.PGSQL.{PORT}"
 LONGEST_PATH = 107
-"""Bytes in the address of a unix socket on Linux, without the zero at its end."""
+"""The maximum length of a Unix socket path on Linux, excluding the terminating null."""
 
 
 def usable(folder: Path) -> bool:
-    """Whether a socket in the folder has an address that is short enough and needs no quoting by any client.
+    """Return whether the socket's path would be short enough, valid UTF-8 and free of characters that need quoting.
 
-    Clients take a comma for the end of a host, and addresses travel as UTF-8.
+    Commas are excluded because clients use them to separate hosts.
     """
     try:
         length = len(str(folder / SOCKET_NAME).encode())
@@ -35,22 +35,22 @@ def usable(folder: Path) -> bool:
 
 
 def choose_sockets(layout: Layout, account: Account) -> Path:
-    """The folder for the socket of a server under that account, whether it exists or not.
+    """Return the socket directory, without creating it. May raise `DataFolderRefused`.
 
-    It lies beside the data folder, or where that path is too long below the system's temporary folder, under a name
-    that is the same at each start, so that clients find a restarted server again. Raises `DataFolderRefused`.
+    It is next to the data directory or, if that path is unusable, in the temporary directory. Its name is stable, so
+    clients can reconnect after a restart.
     """
     for folder in (layout.sockets, _temporary(layout, account)):
         if usable(folder):
             return folder
     raise DataFolderRefused(
-        f"no path for a unix socket is short enough, neither in {layout.home} nor in {tempfile.gettempdir()};"
-        " use a data folder with a shorter path, or set TMPDIR"
+        f"Neither {layout.home} nor {tempfile.gettempdir()} is short enough for a Unix socket path. Use a data "
+        "directory with a shorter path, or set TMPDIR."
     )
 
 
 def prepare_sockets(layout: Layout, account: Account) -> Path:
-    """Make the folder for the socket, or make it empty, and return it. Raises `OSError` and `DataFolderRefused`."""
+    """Create the socket directory if needed and return it. May raise `OSError` or `DataFolderRefused`."""
     folder = choose_sockets(layout, account)
     _make(folder, account)
     return folder
@@ -62,14 +62,14 @@ def _temporary(layout: Layout, account: Account) -> Path:
 
 
 def _make(folder: Path, account: Account) -> None:
-    """Create the folder, or check that it is the one which an earlier start created."""
+    """Create the directory, or verify the owner of an existing one."""
     with contextlib.suppress(FileExistsError):
         folder.mkdir(mode=0o700)
-    # By descriptor from here on: in a shared temporary folder, a path may be turned into a link at any moment.
+    # Use a descriptor, because a path in a shared temporary directory could be replaced by a symlink.
     descriptor = _open_folder(folder)
     try:
         if os.fstat(descriptor).st_uid not in (account.uid, os.geteuid()):
-            raise DataFolderRefused(f"{folder} is in the way: it belongs neither to us nor to {account.name}")
+            raise DataFolderRefused(f"Cannot use {folder}: it is not owned by the current user or by {account.name}.")
         os.fchown(descriptor, account.uid, os.getegid())
         os.fchmod(descriptor, 0o700 if account.is_us else 0o710)
     finally:
@@ -80,21 +80,22 @@ def _open_folder(folder: Path) -> int:
     try:
         return os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
     except (NotADirectoryError, PermissionError) as fault:
-        raise DataFolderRefused(f"{folder} is in the way: it is not a folder of ours ({fault.strerror})") from fault
+        raise DataFolderRefused(
+            f"Cannot use {folder}: it is not an accessible directory ({fault.strerror})."
+        ) from fault
 
 
 def remove_stale_sockets(folder: Path) -> None:
-    """Remove what a killed server left in its folder. Only for a folder whose server is known to be gone.
+    """Remove a killed server's socket and lock file. The server must not be running.
 
-    PostgreSQL would refuse to start if the process number in the socket's lock file meanwhile belongs to another
-    process.
+    PostgreSQL does not start if another process has reused the pid in the lock file.
     """
     for name in (SOCKET_NAME, f"{SOCKET_NAME}.lock"):
         (folder / name).unlink(missing_ok=True)
 
 
 def discard_sockets(folder: Path) -> None:
-    """Remove the folder of a stopped server, if it is still there. Raises `OSError` if there is anything else in it."""
+    """Remove a stopped server's socket directory. Raise `OSError` if it contains other files."""
     remove_stale_sockets(folder)
     with contextlib.suppress(FileNotFoundError):
         folder.rmdir()

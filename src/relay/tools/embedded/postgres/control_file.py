@@ -1,7 +1,4 @@
-"""What PostgreSQL's control file tells of a data folder, its server running or not.
-
-Owns the reading of ``pg_controldata``. Invariant: nothing is changed by a look.
-"""
+"""Read a data directory's control file with `pg_controldata`, whether or not its server is running."""
 
 from __future__ import annotations
 
@@ -16,28 +13,28 @@ _LOOK_SECONDS = 30.0
 
 
 def control_data(programs: Programs, cluster: Path) -> Mapping[str, str]:
-    """The facts by their names in plain C messages. Raises `StartFailed`."""
+    """Return the control file's fields by their English labels. May raise `StartFailed`."""
     command = [programs.path("pg_controldata"), f"--pgdata={cluster}"]
     try:
         done = subprocess.run(
             command, capture_output=True, text=True, check=True, timeout=_LOOK_SECONDS, env=environment()
         )
     except (OSError, subprocess.SubprocessError) as fault:
-        raise StartFailed(f"the control file of {cluster} cannot be read: {fault}") from fault
+        raise StartFailed(f"Cannot read the control file of {cluster}: {fault}") from fault
     pairs = (line.partition(":") for line in done.stdout.splitlines())
     return {name.strip(): value.strip() for name, _, value in pairs}
 
 
 def connections_of(programs: Programs, cluster: Path) -> int:
-    """How many connections the primary of that folder allowed when it last wrote to its log. Raises `StartFailed`.
+    """Return the primary's last recorded `max_connections`. May raise `StartFailed`.
 
-    A standby that allows fewer refuses to start.
+    A standby with a lower value does not start.
     """
     return int(control_data(programs, cluster)["max_connections setting"])
 
 
 def story_of(programs: Programs, cluster: Path) -> str:
-    """What tells two primaries apart, for a person. Raises `StartFailed`."""
+    """Describe the last checkpoint, to help an operator choose between two primaries. May raise `StartFailed`."""
     facts = control_data(programs, cluster)
     timeline, written = facts["Latest checkpoint's TimeLineID"], facts["Time of latest checkpoint"]
     return f"timeline {timeline}, last checkpoint {written}"

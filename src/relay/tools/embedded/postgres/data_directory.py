@@ -1,7 +1,7 @@
-"""PostgreSQL's data folder: whether there is one, and making one.
+"""Validate and create PostgreSQL data directories.
 
-Owns ``initdb`` and the roles and the database in a new folder. Invariant: a data folder appears under its name only
-when it is complete, roles, database and access rules included; until then it is a half-made folder that nobody uses.
+A new directory is built under a staging name. It is renamed only when its roles, database and access rules are
+complete.
 """
 
 from __future__ import annotations
@@ -20,58 +20,55 @@ from relay.tools.embedded.layout import Layout
 from relay.tools.embedded.postgres.configuration import INCLUDE
 
 INITDB_SECONDS = 600.0
-"""How long the making of a data folder may take; a second is usual, and it waits for the disk."""
+"""The timeout for `initdb`, which usually takes a second but depends on the disk."""
 
 RECOVERY_SECONDS = 6 * 3600.0
-"""How long a server may take to come up after a crash; minutes are usual, bounded by the log since its last
-checkpoint.
-"""
+"""The timeout for crash recovery, which replays the WAL since the last checkpoint and usually takes minutes."""
 
 
 def exists(cluster: Path, major: str) -> bool:
-    """Whether a data folder of PostgreSQL `major` is there; False if there is nothing or an empty folder.
+    """Return whether `cluster` is a data directory of PostgreSQL `major`, or False if it is missing or empty.
 
-    Raises `DataFolderRefused` if something else is there, and `OSError`.
+    Raise `DataFolderRefused` if it contains anything else. May raise `OSError`.
     """
     if not cluster.exists():
         return False
     if not cluster.is_dir():
-        raise DataFolderRefused(f"{cluster} is not a folder; move it away or use another data folder")
+        raise DataFolderRefused(f"{cluster} is not a directory. Move it, or use another data directory.")
     version = read_or_none(cluster / "PG_VERSION")
     if version is None:
         if any(cluster.iterdir()):
             raise DataFolderRefused(
-                f"{cluster} holds something that is not a PostgreSQL data folder;"
-                " move it away or use another data folder"
+                f"{cluster} is not empty and is not a PostgreSQL data directory. Move it, or use another data "
+                "directory."
             )
         return False
     if version.strip() != major:
         raise DataFolderRefused(
-            f"{cluster} was made by PostgreSQL {version.strip()[:20]}, and this Relay runs PostgreSQL {major};"
-            " move the data with pg_dump or pg_upgrade, or use another data folder"
+            f"{cluster} was created by PostgreSQL {version.strip()[:20]}, but this Relay runs PostgreSQL "
+            f"{major}. Migrate the data with pg_dump or pg_upgrade, or use another data directory."
         )
     if not (cluster / "global" / "pg_control").is_file():
         raise DataFolderRefused(
-            f"{cluster} is an incomplete data folder: it has no global/pg_control;"
-            " restore it from a backup or move it away"
+            f"{cluster} is incomplete: global/pg_control is missing. Restore it from a backup, or move it."
         )
     return True
 
 
 def scratch_folder(layout: Layout, account: Account) -> Path:
-    """Make an empty folder of the account's own beside the data folder. Raises `OSError`."""
+    """Create an empty directory, owned by the account, next to the data directory. May raise `OSError`."""
     folder = Path(tempfile.mkdtemp(prefix=layout.scratch_prefix, dir=layout.home))
     if account.gift is not None:
-        # Only the folder is given away, while it is empty and nobody can have put anything into it.
+        # Changing the owner is safe here, because the directory is still empty and private.
         os.chown(folder, *account.gift)
     return folder
 
 
 def initialise(folder: Path, runner: Runner) -> None:
-    """Run ``initdb`` in an empty folder. Raises `StartFailed` and `OSError`.
+    """Run `initdb` in an empty directory. May raise `StartFailed` or `OSError`.
 
-    The builtin provider sorts by code point and knows the case of all letters, with no locale of the machine
-    involved. Nobody can log in until the access rules are replaced.
+    The builtin locale provider sorts by code point and supports Unicode case mapping without system locales. All logins
+    are rejected until `pg_hba.conf` is replaced.
     """
     runner.run(
         "initdb",
@@ -90,7 +87,7 @@ def initialise(folder: Path, runner: Runner) -> None:
 
 
 def create_roles(folder: Path, runner: Runner, credentials: Credentials) -> None:
-    """Create the owner's role and its database in a new data folder. Raises `StartFailed`."""
+    """Create the owner role and its database. May raise `StartFailed`."""
     _in_single_user_mode(
         folder,
         runner,
@@ -103,7 +100,7 @@ def create_roles(folder: Path, runner: Runner, credentials: Credentials) -> None
 
 
 def set_passwords(cluster: Path, runner: Runner, credentials: Credentials) -> None:
-    """Give the roles of a data folder, whose server is stopped, new passwords. Raises `StartFailed`."""
+    """Set new passwords while the server is stopped. May raise `StartFailed`."""
     _in_single_user_mode(cluster, runner, RECOVERY_SECONDS, *_passwords(credentials))
 
 
@@ -115,7 +112,7 @@ def _passwords(credentials: Credentials) -> tuple[str, ...]:
 
 
 def _in_single_user_mode(cluster: Path, runner: Runner, seconds: float, *statements: str) -> None:
-    """Run statements, a line each, in a server that has no socket and no other user: it needs no login to get in."""
+    """Run one-line statements in single-user mode, which needs no login."""
     runner.run(
         "postgres",
         "--single",
@@ -124,9 +121,9 @@ def _in_single_user_mode(cluster: Path, runner: Runner, seconds: float, *stateme
         "-c",
         "exit_on_error=on",
         "-c",
-        "log_min_error_statement=panic",  # statements hold passwords, and a failed one would be shown
+        "log_min_error_statement=panic",  # Do not log statements, which contain passwords.
         "-c",
-        "synchronous_standby_names=",  # nobody can follow a server without a socket, so nobody is waited for
+        "synchronous_standby_names=",  # No standby can connect in this mode.
         SUPERUSER,
         text="".join(f"{statement}\n" for statement in statements),
         seconds=seconds,
@@ -134,20 +131,21 @@ def _in_single_user_mode(cluster: Path, runner: Runner, seconds: float, *stateme
 
 
 def publish(folder: Path, layout: Layout) -> None:
-    """Give a complete data folder its name. Raises `DataFolderRefused` if the name was taken meanwhile, and
-    `OSError`.
+    """Rename a complete staging directory into place. Raise `DataFolderRefused` if the name is taken.
+
+    May also raise `OSError`.
     """
     try:
         folder.rename(layout.cluster)
     except OSError as fault:
         if fault.errno not in (errno.ENOTEMPTY, errno.EEXIST, errno.ENOTDIR, errno.EBUSY):
             raise
-        raise DataFolderRefused(f"{layout.cluster} cannot be put in place: {fault.strerror}") from fault
+        raise DataFolderRefused(f"Cannot create {layout.cluster}: {fault.strerror}.") from fault
     settle(layout.home)
 
 
 def discard(layout: Layout) -> None:
-    """Take a data folder away, with its server stopped; it loses its name first. Raises `OSError`."""
+    """Delete a stopped server's data directory, renaming it first so that it vanishes atomically."""
     aside = Path(tempfile.mkdtemp(prefix=layout.scratch_prefix, dir=layout.home))
     layout.cluster.rename(aside)
     shutil.rmtree(aside)

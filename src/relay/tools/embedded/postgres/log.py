@@ -1,7 +1,7 @@
-"""The server's log file.
+"""Read and rotate the server's log file.
 
-Owns its length and the reading of its end. Invariant: the file and the one older part that is kept do not grow beyond
-`KEEP_BYTES` each for longer than `TRIM_SECONDS`, while a Relay process runs the server.
+While Relay runs the server, it rotates the log within `TRIM_INTERVAL_SECONDS` of it exceeding `MAX_LOG_BYTES`. One
+older file is kept.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ KEEP_BYTES = 8 * 1024 * 1024
 TRIM_SECONDS = 60.0
 _TAIL_BYTES = 4000
 
-# What a server says on its way through recovery; the rest of its lines are no news to the person who waits.
+# The log lines that show the progress of crash recovery.
 _PROGRESS = re.compile(
     r"LOG:  (database system was interrupted.*|syncing data directory.*|redo (?:starts|done) at \S+|redo in progress.*"
     r"|resetting unlogged relations.*|checkpoint starting: end-of-recovery)"
@@ -35,20 +35,20 @@ class LogFile:
         self.path = path
 
     def open(self) -> IO[bytes]:
-        """Open it for a new server, its old content cut to size. Raises `OSError`."""
+        """Open the log for appending, and rotate it if it is too large. May raise `OSError`."""
         descriptor = os.open(self.path, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
         self.trim()
         return os.fdopen(descriptor, "ab")
 
     def size(self) -> int:
-        """Its length in bytes; 0 if there is none."""
+        """Return the size in bytes, or 0 if the file does not exist."""
         return self.path.stat().st_size if self.path.exists() else 0
 
     def trim(self) -> None:
-        """Put a file that has grown too long aside, in place of the part that was put aside before. Raises `OSError`.
+        """Rotate the log if it is too large, replacing the previous rotated file. May raise `OSError`.
 
-        It is copied and emptied rather than renamed, since the server keeps it open. What is written between the two
-        is lost, and so is all of it if the disk has no room for the copy: then the room is worth more.
+        The log is copied and truncated, because the server keeps it open. Lines written in between are lost. If the
+        disk has no space for the copy, the old content is discarded.
         """
         if self.size() <= KEEP_BYTES:
             return
@@ -61,23 +61,23 @@ class LogFile:
         os.truncate(self.path, 0)
 
     def tail(self, since: int = 0) -> str:
-        """Its end, at most a page, without what came before byte `since`. Raises `OSError`."""
+        """Return the end of the log, starting no earlier than byte `since`. May raise `OSError`."""
         with self.path.open("rb") as file:
             file.seek(max(since, self.size() - _TAIL_BYTES))
             return file.read().decode(errors="replace").strip()
 
 
 class Follower:
-    """Reads what is appended to a log, line by line."""
+    """A reader of the lines appended to a log."""
 
     def __init__(self, log: LogFile, since: int) -> None:
         self._log = log
         self._position = since
 
     def news(self) -> Iterator[str]:
-        """Each whole line that came since the last call; lines that tell of progress are cut down to what they tell."""
+        """Yield the complete lines written since the last call."""
         with self._log.path.open("rb") as file:
-            if self._log.size() < self._position:  # it was emptied meanwhile
+            if self._log.size() < self._position:  # The log was rotated.
                 self._position = 0
             file.seek(self._position)
             whole, _, _ = file.read().rpartition(b"\n")
@@ -87,18 +87,18 @@ class Follower:
 
 
 def progress_in(line: str) -> str | None:
-    """What a line of the log tells about a recovery, or None."""
+    """Return the recovery progress in a log line, if any."""
     found = _PROGRESS.search(line)
     return found[1] if found else None
 
 
 class Trimmer:
-    """Keeps a log short in the background, until it is stopped."""
+    """A background thread that rotates a log until it is stopped."""
 
     def __init__(self, log: LogFile) -> None:
         self._log = log
         self._stopped = threading.Event()
-        # A daemon, so that a program which forgets to stop its server still ends.
+        # Use a daemon thread, so that the process can exit even if the server was not stopped.
         self._thread = threading.Thread(target=self._run, name=f"trim {log.path.name}", daemon=True)
         self._thread.start()
 
@@ -111,6 +111,6 @@ class Trimmer:
                 logger.warning("log_not_cut", extra={"fields": told})
 
     def stop(self) -> None:
-        """End it; returns when it has ended."""
+        """Stop the thread and wait for it."""
         self._stopped.set()
         self._thread.join()

@@ -1,8 +1,7 @@
-"""A running server, seen from outside.
+"""Find and signal server processes using `postmaster.pid` and `/proc`.
 
-Owns what ``postmaster.pid`` and ``/proc`` tell about servers, and the ending of processes. Invariant: a process is
-signalled only while it is known to be the server of this data folder or one of its orphans; a process number alone
-proves nothing, since after a crash or a restart of the machine it may belong to anyone.
+A process is signaled only if it is verified to be this data directory's server or one of its orphans. A pid alone is
+not enough, because it may have been reused after a crash or a reboot.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ _PROC = Path("/proc")
 
 @dataclass(frozen=True, slots=True)
 class PidFile:
-    """What a server wrote into ``postmaster.pid``; fields that it has not written yet are empty."""
+    """The contents of `postmaster.pid`. Fields that the server has not written yet are empty."""
 
     pid: int
     sockets: str
@@ -36,7 +35,7 @@ class PidFile:
 
     @classmethod
     def parse(cls, text: str) -> PidFile | None:
-        """Read the file's text; None if it does not even begin with a process number."""
+        """Parse the file. Return None if it does not start with a pid."""
         lines = [line.strip() for line in text.splitlines()] + [""] * 8
         if not lines[0].lstrip("-").isdecimal():
             return None
@@ -44,23 +43,22 @@ class PidFile:
 
     @property
     def ready(self) -> bool:
-        """Whether the server takes queries; a standby takes those that only read."""
+        """Whether the server accepts queries, which on a standby are read-only."""
         return self.status in ("ready", "standby")
 
 
 def pid_path(cluster: Path) -> Path:
-    """The file in which a server says that it runs."""
     return cluster / "postmaster.pid"
 
 
 def read_pid_file(cluster: Path) -> PidFile | None:
-    """What the server of that data folder says, or said before it was killed. Raises `OSError`."""
+    """Read the pid file, which may be left over from a killed server. May raise `OSError`."""
     return PidFile.parse(read_or_none(pid_path(cluster)) or "")
 
 
 @dataclass(frozen=True, slots=True)
 class Process:
-    """One line of the table of processes. `words` are its arguments, or the title that it put in their place."""
+    """An entry in the process table. `args` holds the arguments, or the title that replaced them."""
 
     pid: int
     parent: int
@@ -68,13 +66,13 @@ class Process:
 
 
 def look_up(pid: int) -> Process | None:
-    """The process with that number; None if there is none or if it is dead and only waits to be collected."""
+    """Return the process with this pid, or None if it does not exist or is a zombie."""
     folder = _PROC / str(pid)
     try:
         words = (folder / "cmdline").read_bytes().rstrip(b"\0").split(b"\0")
-        # pid (name) state parent ...; the name may hold spaces and brackets
+        # The format is "pid (name) state parent ...", and the name may contain spaces and parentheses.
         state, parent = (folder / "stat").read_bytes().rpartition(b")")[2].split()[:2]
-    except (FileNotFoundError, ProcessLookupError, PermissionError):  # it ended, or is hidden since it is not ours
+    except (FileNotFoundError, ProcessLookupError, PermissionError):  # It exited or is hidden.
         return None
     if state in (b"Z", b"X"):
         return None
@@ -82,10 +80,10 @@ def look_up(pid: int) -> Process | None:
 
 
 def serves(process: Process, cluster: Path) -> bool:
-    """Whether the process is the server of that data folder, or may be.
+    """Return whether the process is, or may be, the server of this data directory.
 
-    One that names no folder, or a relative one, was started by hand; where it works tells, since a server goes into its
-    folder. If that is hidden from us it is given the benefit of the doubt: it is not us who may declare it dead.
+    A server started without an absolute `-D` is identified by its working directory. If that is hidden, it is assumed
+    to match, so that a live server is never treated as dead.
     """
     if Path(process.words[0]).name not in ("postgres", "postmaster") or process.words[0].startswith("postgres:"):
         return False
@@ -94,12 +92,12 @@ def serves(process: Process, cluster: Path) -> bool:
 
 
 def _folder_of(process: Process) -> Path | None:
-    """The data folder of a server; None if that cannot be told."""
+    """Return a server's data directory, or None if it cannot be determined."""
     return _named_folder(process) or _working_folder(process.pid)
 
 
 def _named_folder(process: Process) -> Path | None:
-    """The data folder that a server was started with, if that is a whole path."""
+    """Return the server's `-D` argument if it is an absolute path."""
     named = next((after for word, after in zip(process.words, process.words[1:], strict=False) if word == "-D"), None)
     return Path(named) if named is not None and Path(named).is_absolute() else None
 
@@ -107,19 +105,19 @@ def _named_folder(process: Process) -> Path | None:
 def _working_folder(pid: int) -> Path | None:
     try:
         return (_PROC / str(pid) / "cwd").readlink()
-    except OSError:  # it ended, or is hidden since it is not ours
+    except OSError:  # It exited or belongs to another user.
         return None
 
 
 def _is_same(folder: Path, cluster: Path) -> bool:
     try:
         return folder.samefile(cluster)
-    except OSError:  # it is gone, or closed to us: not the folder that we are about to use
+    except OSError:  # A missing or inaccessible directory cannot be the one in use.
         return False
 
 
 def answers(sockets: str) -> bool:
-    """Whether somebody listens on the socket in that folder (the empty string is no folder)."""
+    """Return whether the socket in this directory accepts connections. Return False for an empty string."""
     if not sockets:
         return False
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as client:
@@ -132,7 +130,7 @@ def answers(sockets: str) -> bool:
 
 
 class Postmaster:
-    """A live server: one that we started (`child`), or one that an earlier Relay process left behind."""
+    """A server process that this Relay started (`child`) or that an earlier one left running."""
 
     def __init__(self, pid: int, cluster: Path, child: subprocess.Popen[bytes] | None = None) -> None:
         self.pid = pid
@@ -142,14 +140,14 @@ class Postmaster:
 
     @classmethod
     def without_folder(cls, pid: int, cluster: Path) -> Postmaster:
-        """A server out of `strays`: it is known by what it was started with, since its folder is gone."""
+        """Create a handle for a server from `find_strays`, which is identified by its arguments."""
         found = cls(pid, cluster)
         found._astray = True
         return found
 
     @classmethod
     def running(cls, cluster: Path) -> Postmaster | None:
-        """The server that runs in that data folder, or None. Raises `OSError`."""
+        """Return the server running in this data directory, if any. May raise `OSError`."""
         said = read_pid_file(cluster)
         if said is None:
             return None
@@ -157,7 +155,6 @@ class Postmaster:
         return found if found.alive() else None
 
     def alive(self) -> bool:
-        """Whether it still runs."""
         if self._child is not None:
             return self._child.poll() is None
         if self._astray:
@@ -166,14 +163,14 @@ class Postmaster:
         return process is not None and serves(process, self._cluster)
 
     def said(self) -> PidFile | None:
-        """What it says about itself; None until it says anything. Raises `OSError`."""
+        """Return the server's pid file, or None if it has not written one yet. May raise `OSError`."""
         said = read_pid_file(self._cluster)
         return said if said is not None and said.pid == self.pid else None
 
     def end(self, how: signal.Signals, seconds: float) -> bool:
-        """Send it a signal and wait at most `seconds` for its end; return whether it came.
+        """Send a signal and return whether the server exited within `timeout`.
 
-        Raises `PermissionError`, and `ServerInUse` for a process of which it is not certain that it is this server.
+        Raise `ServerInUse` if the process cannot be verified to be this server. May raise `PermissionError`.
         """
         if self.alive():
             self._prove()
@@ -182,7 +179,7 @@ class Postmaster:
         return wait_until(lambda: not self.alive(), seconds)
 
     def go_on(self) -> None:
-        """Wake whichever of its processes somebody stopped in its tracks. Raises `PermissionError`, `ServerInUse`."""
+        """Send SIGCONT to the server and its children. May raise `PermissionError` or `ServerInUse`."""
         if not self.alive():
             return
         self._prove()
@@ -194,13 +191,14 @@ class Postmaster:
         process = None if self._child is not None else look_up(self.pid)
         if process is not None and _folder_of(process) is None:
             raise ServerInUse(
-                f"process {self.pid}, a PostgreSQL server whose folder is hidden from us, may be at work in"
-                f" {self._cluster}: stop it as its owner, or remove {pid_path(self._cluster)} if it is another one's"
+                f"Process {self.pid} is a PostgreSQL server that may be using {self._cluster}, but Relay "
+                f"cannot inspect it. Stop it as its owner, or delete {pid_path(self._cluster)} if it uses "
+                "another directory."
             )
 
 
 def strays(cluster: Path) -> list[int]:
-    """Servers that were started in a data folder of that path which is gone, whatever stands there now."""
+    """Return servers that were started at this path but whose directory has since been deleted or replaced."""
     return [
         found.pid
         for found in _processes()
@@ -219,7 +217,7 @@ def _works_elsewhere(pid: int, cluster: Path) -> bool:
         return True
     try:
         return not (_PROC / str(pid) / "cwd").samefile(cluster)
-    except OSError:  # it ended, or is hidden since it is not ours: not ours to end, either
+    except OSError:  # It exited or belongs to another user, so leave it alone.
         return False
 
 
@@ -228,10 +226,9 @@ def _processes() -> list[Process]:
 
 
 def orphans(cluster_name: str) -> list[int]:
-    """The processes of a killed server which still run without it.
+    """Return the children of a killed server that are still running.
 
-    A server's children show its `cluster_name` in their titles. Those of a live server of the same name (a copy of
-    this data folder, say) are told apart by their parent.
+    Children show the `cluster_name` in their titles. Those whose parent is a live server are excluded.
     """
     processes = _processes()
     servers = {found.pid for found in processes if Path(found.words[0]).name in ("postgres", "postmaster")}
@@ -240,9 +237,9 @@ def orphans(cluster_name: str) -> list[int]:
 
 
 def end_orphans(cluster_name: str, seconds: float) -> bool:
-    """End the orphans: by themselves, then by PostgreSQL's own signal for it, then for certain; `seconds` for each.
+    """Wait for orphans to exit, then send SIGQUIT, then SIGKILL, allowing `timeout` for each step.
 
-    Returns whether all are gone. Nothing is lost by it: the next start recovers from the log as after any crash.
+    Return whether all have exited. No data is lost, because the next start recovers from the WAL.
     """
 
     def gone() -> bool:
@@ -260,7 +257,7 @@ def end_orphans(cluster_name: str, seconds: float) -> bool:
 
 
 def wait_until(condition: Callable[[], bool], seconds: float) -> bool:
-    """Wait at most `seconds` for a condition; return whether it came true."""
+    """Return whether the condition became true within `timeout` seconds."""
     deadline = time.monotonic() + seconds
     while not condition():
         if time.monotonic() >= deadline:

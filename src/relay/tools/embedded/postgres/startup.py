@@ -1,8 +1,7 @@
-"""One start of one embedded server.
+"""The steps that start one embedded server.
 
-Owns the order of the steps: folders, lock, account, data folder, settings, process, proof. Leaves each step to its
-module. Invariants: at most one Relay process handles a server at a time; a start that fails leaves no process behind
-that it started; a server is handed out only after it answered a query to the owner's password.
+Startup creates the directories, takes the lock, prepares the data directory and the settings, launches the server and
+tests a login. A failed start stops any process that it launched.
 """
 
 from __future__ import annotations
@@ -45,12 +44,12 @@ from relay.tools.embedded.replication.configuration import (
 from relay.tools.embedded.sockets import choose_sockets, prepare_sockets
 
 CATCH_UP_SECONDS = 15.0
-"""How long a standby may take to hear of passwords that were set anew."""
+"""How long to wait for new passwords to replicate to a standby."""
 
 
 @dataclass(frozen=True, slots=True)
 class Wish:
-    """What a server shall be. `settings` are added to Relay's own; without a `group` it replicates with nobody."""
+    """The configuration of a server. `settings` override Relay's defaults. `group` is None without replication."""
 
     layout: Layout
     connections: int
@@ -60,7 +59,7 @@ class Wish:
 
 @dataclass(frozen=True, slots=True)
 class Running:
-    """What is held while the server runs."""
+    """The resources held while a server runs."""
 
     lock: Lock
     postmaster: Postmaster
@@ -70,20 +69,20 @@ class Running:
     programs: Programs
 
     def line(self) -> Line:
-        """The way to ask it something as its superuser."""
+        """Return a superuser client for the server."""
         return superusers_line(self.programs, self.sockets, self.credentials)
 
 
 @dataclass(frozen=True, slots=True)
 class Model:
-    """The server to copy: its data folder, and where it listens."""
+    """The running server that a new standby is copied from."""
 
     cluster: Path
     running: Running
 
 
 class Start:
-    """One start, with what its steps share. What has to be taken back if a later step fails is put on `undo`."""
+    """One attempt to start a server. Each step registers its cleanup on `undo`, in case a later step fails."""
 
     def __init__(self, wish: Wish, waiting: Waiting, undo: contextlib.ExitStack) -> None:
         self._wish = wish
@@ -94,12 +93,12 @@ class Start:
         self._programs = find_programs()
 
     def run(self, model: Model | None, *, anew: bool) -> Running:
-        """Take every step. Without a data folder, or `anew`, one is made: as a copy of `model` if there is one.
+        """Start the server. May raise `EmbeddedFault` or `OSError`.
 
-        Raises `EmbeddedFault` and `OSError`.
+        If the data directory is missing or `rebuild` is set, it is copied from `source`, or else initialized.
         """
         there = not anew and cluster.exists(self._layout.cluster, self._programs.major)
-        # refused before anything is created beside it
+        # Validate the directory and the account before creating anything.
         account = self._account()
         self._layout.make_folders(passable=not account.is_us)
         lock = Lock(self._layout.lock)
@@ -120,22 +119,22 @@ class Start:
         return Running(lock, postmaster, Trimmer(LogFile(self._layout.log)), sockets, credentials, self._programs)
 
     def _account(self) -> Account:
-        """Whoever owns the data folder, or, before there is one, those of the others in the group."""
+        """Return the owner of the data directory or, if it does not exist yet, of another replica's."""
         names = self._wish.group.others(self._layout.replica) if self._wish.group is not None else ()
         folders = [self._layout.cluster, *(Layout(self._layout.data_dir, name).cluster for name in names)]
         return account_for(next((folder for folder in folders if folder.exists()), self._layout.cluster))
 
     def _remove_leftovers(self) -> None:
-        """Remove what interrupted starts left half-made."""
+        """Remove staging directories left by interrupted starts."""
         for path in self._layout.home.glob(f"{self._layout.scratch_prefix}*"):
-            self._report(f"removing {path.name}, left by a start that was interrupted")
+            self._report(f"Removing {path.name}, left by an interrupted start")
             try:
                 shutil.rmtree(path)
-            except OSError as fault:  # its initdb may still be at work; a later start removes it, this one needs it not
-                self._report(f"{path.name} stays for now: {fault.strerror}")
+            except OSError as fault:  # Its initdb may still be running. A later start removes it.
+                self._report(f"Cannot remove {path.name} yet: {fault.strerror}")
 
     def _runner(self, account: Account) -> Runner:
-        """Find out how to run programs under the account, by having the server read a file of its own."""
+        """Find a way to run programs under the account, by having `postgres` read a test configuration."""
         try:
             probe = cluster.scratch_folder(self._layout, account)
             place(probe / "postgresql.conf", "", owner=account.gift)
@@ -143,23 +142,22 @@ class Start:
             if account.is_us:
                 raise
             raise NoUsableAccount(
-                f"this root may not give files to {account.name} and read them ({fault.strerror}); run Relay as an"
-                " ordinary user, or allow it the capabilities CHOWN, DAC_OVERRIDE, SETUID, SETGID and KILL"
+                f"This root user cannot create and read files owned by {account.name} ({fault.strerror}). Run "
+                "Relay as a non-root user, or grant it the capabilities CHOWN, DAC_OVERRIDE, SETUID, SETGID "
+                "and KILL."
             ) from fault
         try:
             runner = find_runner(account, self._programs, probe)
         finally:
             shutil.rmtree(probe)
         if runner.way is not Way.AS_WE_ARE:
-            more = (
-                "" if runner.way is Way.PLAINLY else f" and passes closed folders by the capability {runner.way.value}"
-            )
-            self._report(f"you are root, and PostgreSQL runs only as somebody else: it runs as {account.name}{more}")
+            more = "" if runner.way is Way.PLAINLY else f" with the capability {runner.way.value}"
+            self._report(f"PostgreSQL cannot run as root, so it runs as {account.name}{more}")
         return replace(runner, given_up=self._waiting.given_up)
 
     def _create(self, runner: Runner, sockets: Path) -> Credentials:
-        """Make a data folder with a database in it. Its passwords are kept first, so that no crash can lose them."""
-        self._report(f"creating a database in {self._layout.cluster}")
+        """Initialize a data directory. The passwords are saved first, so that a crash cannot lose them."""
+        self._report(f"Creating a database in {self._layout.cluster}")
         credentials = read_credentials(self._layout.credentials) or Credentials.new()
         write_credentials(self._layout.credentials, credentials)
         folder = self._half_made(runner)
@@ -170,8 +168,8 @@ class Start:
         return credentials
 
     def _copy(self, model: Model, runner: Runner, sockets: Path) -> Credentials:
-        """Make a standby's data folder; what it replaces stays until it is complete."""
-        self._report(f"copying {model.cluster} to {self._layout.cluster}")
+        """Create a standby's data directory. An existing one is replaced only when the copy is complete."""
+        self._report(f"Copying {model.cluster} to {self._layout.cluster}")
         folder = self._half_made(runner)
         copy_server(model.running.line(), model.cluster, folder, self._layout.replica, runner, self._report)
         credentials = model.running.credentials
@@ -185,19 +183,19 @@ class Start:
 
     def _half_made(self, runner: Runner) -> Path:
         folder = cluster.scratch_folder(self._layout, runner.account)
-        self._undo.callback(shutil.rmtree, folder, ignore_errors=True)  # nothing to remove once it is published
+        self._undo.callback(shutil.rmtree, folder, ignore_errors=True)  # This is a no-op once it is renamed.
         return folder
 
     def _known_credentials(self, runner: Runner, sockets: Path) -> Credentials:
-        """The passwords of the data folder; if their file is gone, new ones are set, with the server stopped."""
+        """Return the stored passwords. If their file is missing, stop the server and set new ones."""
         if (known := read_credentials(self._layout.credentials)) is not None:
             return known
         if is_standby(self._layout.cluster):
             raise DataFolderRefused(
-                f"{self._layout.credentials} is missing, and only a primary can be given new passwords:"
-                " put the file back from a backup"
+                f"{self._layout.credentials} is missing, and passwords cannot be reset on a standby. Restore "
+                "the file from a backup."
             )
-        self._report(f"{self._layout.credentials} is missing: setting new passwords")
+        self._report(f"{self._layout.credentials} is missing. Setting new passwords")
         if (running := Postmaster.running(self._layout.cluster)) is not None:
             end(running)
         self._clear_remains(sockets)
@@ -207,26 +205,24 @@ class Start:
         return credentials
 
     def _take_over(self, sockets: Path, credentials: Credentials) -> Postmaster | None:
-        """The server that a killed Relay left running; None if there is none, or if it had to be stopped for new
-        settings.
-        """
+        """Adopt a server that a killed Relay left running. Return None if there is none or it needs a restart."""
         running = Postmaster.running(self._layout.cluster)
         if running is None:
             return None
         said = running.said()
         changed = self._changed_settings(self._layout.cluster, sockets, credentials)
         if said is not None and said.status != "stopping" and not changed:
-            self._report(f"taking over the running server, process {running.pid}")
+            self._report(f"Taking over the running server (process {running.pid})")
             log = LogFile(self._layout.log)
             await_ready(running, log, log.size(), self._waiting)
             return running
-        self._report(f"stopping the server that was left running, process {running.pid}")
+        self._report(f"Stopping the server that was left running (process {running.pid})")
         end(running)
         return None
 
     def _launch(self, runner: Runner, sockets: Path, credentials: Credentials) -> Postmaster:
         self._write_settings(self._layout.cluster, runner, sockets, credentials)
-        self._report(f"starting PostgreSQL {self._programs.version} in {self._layout.cluster}")
+        self._report(f"Starting PostgreSQL {self._programs.version} in {self._layout.cluster}")
         postmaster = launch(self._layout, runner, lambda: self._clear_remains(sockets), self._waiting)
         self._undo.callback(end, postmaster)
         return postmaster
@@ -235,9 +231,7 @@ class Start:
         clear_remains(self._layout, sockets, self._cluster_name(self._layout.cluster), self._waiting)
 
     def _cluster_name(self, folder: Path) -> str:
-        """A name of this data folder alone: its inode number stays when it is renamed, and no copy of it has the
-        same.
-        """
+        """Return a name based on the directory's inode number, which survives a rename and differs in a copy."""
         return f"relay-{self._layout.replica}-{folder.stat().st_ino:x}"
 
     def _files_of(self, folder: Path, sockets: Path, credentials: Credentials) -> Mapping[str, str]:
@@ -263,7 +257,7 @@ class Start:
         }
 
     def _changed_settings(self, folder: Path, sockets: Path, credentials: Credentials) -> Mapping[str, str]:
-        """The files that are not as they should be, with the text that they should have."""
+        """Return the desired text of each configuration file that is out of date."""
         wanted = self._files_of(folder, sockets, credentials)
         return {name: text for name, text in wanted.items() if read_or_none(folder / name) != text}
 

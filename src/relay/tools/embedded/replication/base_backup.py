@@ -1,7 +1,7 @@
-"""A copy of a running server.
+"""Copy a running server with `pg_basebackup`.
 
-Owns ``pg_basebackup``. Invariant: the copy is made in a folder that nobody uses, and with it the log that it needs to
-be consistent, so a standby can be started from it whatever its primary does meanwhile.
+The copy includes the WAL that it needs to be consistent, so a standby can start from it regardless of what the primary
+does meanwhile.
 """
 
 from __future__ import annotations
@@ -17,10 +17,9 @@ from relay.tools.embedded.query import Line
 from relay.tools.embedded.replication.configuration import PASSWORD_FILE
 
 COPY_SECONDS = 6 * 3600.0
-"""How long a copy may take: it moves the whole database."""
+"""The timeout for copying the whole database."""
 
 TELL_SECONDS = 2.0
-"""How often somebody who waits is told how far it is."""
 
 _NEW_SLOT = (
     """
@@ -37,11 +36,10 @@ _NEW_SLOT = (
 def copy_server(
     line: Line, cluster: Path, folder: Path, name: str, runner: Runner, report: Callable[[str], None]
 ) -> None:
-    """Copy the server at the end of that line, whose data folder is `cluster`, into an empty folder, for the standby
-    `name`.
+    """Copy the server in `cluster` into an empty directory for the standby `name`. May raise `EmbeddedFault`.
 
-    Its slot is made anew, so that the log since the copy began is there when the standby comes. The copying itself uses
-    another one: a slot that bears a standby's name tells what that standby has. Raises `EmbeddedFault`.
+    The standby's slot is recreated first, so that it retains the WAL written during the copy. The copy uses a different
+    slot, because the named slot must reflect only what the standby has.
     """
     for statement in _NEW_SLOT:
         line.ask(statement.format(name=name))
@@ -62,7 +60,7 @@ def copy_server(
 
 
 class _Teller:
-    """Turns the program's output into a line now and then."""
+    """Periodically reports the percentage in the output of `pg_basebackup`."""
 
     def __init__(self, name: str, report: Callable[[str], None]) -> None:
         self._name = name
@@ -73,4 +71,4 @@ class _Teller:
         shares = re.findall(rb"\((\d+)%\)", output)
         if shares and time.monotonic() >= self._next:
             self._next = time.monotonic() + TELL_SECONDS
-            self._report(f"copying to {self._name}: {int(shares[-1])} %")
+            self._report(f"Copying to {self._name}: {int(shares[-1])}%")

@@ -1,8 +1,7 @@
-"""What makes several servers copies of one another.
+"""Replication settings for the embedded servers.
 
-Owns the names of the replicas, what each is told of the others, and what marks a standby. Leaves the starting of
-servers to `starting` and the choice of the primary to `standing`. Invariant: a server names all the others in both
-directions (whom it waits for as primary, whom it follows as standby), so a promotion changes no settings.
+Each server lists all the others both as synchronous standbys and as possible primaries, so a promotion changes no
+settings.
 """
 
 from __future__ import annotations
@@ -16,60 +15,62 @@ from relay.tools.embedded.layout import Layout
 from relay.tools.embedded.postgres.configuration import Setting
 
 REPLICAS = ("r1", "r2", "r3")
-"""The servers of an installation with replicas."""
+"""The names of the servers in a replicated installation."""
 
 STANDBY_FILE = "standby.signal"
-"""PostgreSQL's own mark of a standby, in its data folder; a promotion removes it."""
+"""The file that marks a data directory as a standby. PostgreSQL removes it on promotion."""
 
-PASSWORD_FILE = "replication.pass"  # noqa: S105  # the name of a file
-"""Where a standby finds the password for its primary, in its data folder."""
+PASSWORD_FILE = "replication.pass"  # noqa: S105 - This is a file name.
+"""The file in a standby's data directory that holds the password for the primary."""
 
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """Servers that hold one database: `quorum` of them, the primary included, have a commit before it is confirmed."""
+    """Servers that replicate one database. A commit waits for `quorum` of them, including the primary."""
 
     names: tuple[str, ...]
     quorum: int
 
     def others(self, name: str) -> tuple[str, ...]:
-        """All but one."""
         return tuple(other for other in self.names if other != name)
 
 
 def is_standby(cluster: Path) -> bool:
-    """Whether the data folder is a standby's."""
     return (cluster / STANDBY_FILE).is_file()
 
 
 def replicas_there(data_dir: Path) -> tuple[str, ...]:
-    """Which of the replicas have a data folder."""
+    """Return the replicas that have a data directory."""
     return tuple(name for name in REPLICAS if Layout(data_dir, name).cluster.exists())
 
 
 def replication_settings(group: Group, name: str, sockets: Mapping[str, Path]) -> Sequence[Setting]:
-    """What one server of a group is told; `sockets` has the folder of each other server's socket."""
+    """Return one server's replication settings. `sockets` maps the other servers to their socket directories."""
     others = group.others(name)
     return (
         Setting(
             "synchronous_standby_names",
             f"ANY {group.quorum - 1} ({', '.join(others)})" if group.quorum > 1 else "",
-            "as primary: how many of the others have a commit before it is confirmed",
+            "As primary: the standbys that a commit waits for.",
         ),
-        Setting("hot_standby", "on", "as standby: it answers how far it is"),
-        Setting("primary_conninfo", _way_to_primary(name, [sockets[other] for other in others]), "as standby"),
-        Setting("primary_slot_name", name, "the primary keeps what this one still needs"),
-        Setting("recovery_target_timeline", "latest", "as standby: it follows whoever was promoted"),
-        Setting("wal_keep_size", "256MB", "a standby finds what it lacks at one that was promoted a moment ago"),
-        Setting("wal_retrieve_retry_interval", "500ms", "a standby that lost its primary looks for the next one"),
-        Setting("wal_receiver_timeout", "10s", "all are on one machine: silence is not the network's"),
-        Setting("wal_sender_timeout", "10s", "the same from the other side"),
-        Setting("wal_receiver_status_interval", "1s", "how far a standby is can be seen when nothing is written, too"),
+        Setting("hot_standby", "on", "As standby: allow queries about replay progress."),
+        Setting(
+            "primary_conninfo",
+            _way_to_primary(name, [sockets[other] for other in others]),
+            "As standby: find the primary.",
+        ),
+        Setting("primary_slot_name", name, "The primary retains the WAL that this server still needs."),
+        Setting("recovery_target_timeline", "latest", "As standby: follow a promoted server."),
+        Setting("wal_keep_size", "256MB", "Keep WAL that other standbys may need after a promotion."),
+        Setting("wal_retrieve_retry_interval", "500ms", "Find a new primary quickly."),
+        Setting("wal_receiver_timeout", "10s", "All servers are local, so silence is not a network delay."),
+        Setting("wal_sender_timeout", "10s", "Match wal_receiver_timeout."),
+        Setting("wal_receiver_status_interval", "1s", "Report the standby's position even when idle."),
     )
 
 
 def _way_to_primary(name: str, sockets: Sequence[Path]) -> str:
-    """Whichever of the others takes writes. A relative path is looked for in the data folder, where servers work."""
+    """Return a connection string for whichever server accepts writes. `passfile` is relative to the data directory."""
     hosts = ",".join(map(str, sockets))
     return (
         f"host={_quoted(hosts)} port={PORT} user={SUPERUSER} passfile={PASSWORD_FILE} application_name={name}"
@@ -78,14 +79,14 @@ def _way_to_primary(name: str, sockets: Sequence[Path]) -> str:
 
 
 def _quoted(value: str) -> str:
-    """A value in a connection string of PostgreSQL's clients."""
+    """Quote a value for a libpq connection string."""
     escaped = value.replace("\\", "\\\\").replace("'", "\\'")
     return f"'{escaped}'"
 
 
 def password_text(credentials: Credentials) -> str:
-    """The text of the password file, in the form that PostgreSQL's clients read.
+    """Return the contents of the libpq password file.
 
-    It holds the superuser's, which gives nothing away: the account that runs a server owns all its files.
+    Storing the superuser's password exposes nothing, because the server's account already owns all of its files.
     """
     return f"*:*:*:{SUPERUSER}:{credentials.superuser.expose()}\n"

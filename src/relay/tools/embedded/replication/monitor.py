@@ -1,7 +1,6 @@
-"""Whether the standbys follow their primary.
+"""Monitor standbys and decide when to restart or rebuild one.
 
-Owns the questions to the primary about them, and the patience with one that does not follow. Invariant: a standby that
-moves is left alone, whatever else is the matter with it.
+A standby that is connected or still replaying WAL is left alone, unless the WAL it needs is gone.
 """
 
 from __future__ import annotations
@@ -13,10 +12,10 @@ from enum import Enum
 from relay.tools.embedded.query import Line
 
 STANDSTILL_SECONDS = 20.0
-"""How long a standby may stand still without its primary before something is done about it."""
+"""How long a disconnected standby may make no progress before Relay intervenes."""
 
 LONGEST_STANDSTILL_SECONDS = 600.0
-"""And how long where that did not help, each time twice as long as before."""
+"""The limit to which that time doubles after each unsuccessful rebuild."""
 
 ASK_SECONDS = 5.0
 
@@ -37,9 +36,7 @@ _MAKE_SLOTS = """
 
 @dataclass(frozen=True, slots=True)
 class Follower:
-    """What the primary knows of a standby: whether it streams, whether it is connected at all, and whether it never can
-    go on, since what it needs is gone.
-    """
+    """The primary's view of a standby. `lost` means that the WAL it needs has been removed."""
 
     streams: bool
     connected: bool
@@ -47,31 +44,31 @@ class Follower:
 
 
 def make_slots(line: Line, names: tuple[str, ...]) -> None:
-    """Have a slot for each of the names; a new one keeps nothing back until its standby comes. Raises `NoAnswer`."""
+    """Create any missing replication slots. A new slot retains no WAL until its standby connects."""
     line.ask(_MAKE_SLOTS.format(names=",".join(names)))
 
 
 def followers(line: Line, names: tuple[str, ...]) -> Mapping[str, Follower]:
-    """Ask the primary. Raises `NoAnswer`."""
+    """Query the primary for the status of each standby. May raise `NoAnswer`."""
     answers = line.ask(_FOLLOWERS.format(names=",".join(names)), seconds=ASK_SECONDS)
     return {name: Follower(state == "streaming", state != "", slot == "lost") for name, slot, state in answers}
 
 
 def position(line: Line) -> str:
-    """Up to where a standby has read its log. Raises `NoAnswer`."""
+    """Return the last WAL position that a standby has replayed. May raise `NoAnswer`."""
     return line.ask("SELECT coalesce(pg_last_wal_replay_lsn()::text, '')", seconds=ASK_SECONDS)[0][0]
 
 
 class Remedy(Enum):
-    """What helps a standby that does not follow."""
+    """The action to take on a standby. The values are used in progress messages."""
 
-    NONE = "it follows, or may yet"
-    RESTART = "a start anew"
-    REBUILD = "a new copy of the primary"
+    NONE = "Leaving it alone"
+    RESTART = "Restarting it"
+    REBUILD = "Rebuilding it from the primary"
 
 
 class Patience:
-    """With one standby."""
+    """Tracks one standby's progress, and escalates from a restart to a rebuild if it stalls."""
 
     def __init__(self) -> None:
         self._limit = STANDSTILL_SECONDS
@@ -80,7 +77,7 @@ class Patience:
         self._since: float | None = None
 
     def judge(self, now: float, follower: Follower, place: str | None) -> Remedy:
-        """`place` is up to where it has read, None if it did not say; `now` is in seconds of a clock without jumps."""
+        """Choose an action. `lsn` is the standby's replay position, or None if unknown. `now` is monotonic seconds."""
         if follower.connected:
             self._limit, self._restarted, self._since = STANDSTILL_SECONDS, False, None
             return Remedy.NONE

@@ -1,7 +1,7 @@
-"""A standby becomes the primary.
+"""Choose and promote a standby after the primary is lost.
 
-Owns the comparison and the promotion. Invariant: a standby is promoted only after every other one was asked how far it
-is, with the old primary gone and nothing on its way any more, and none is further.
+Positions are compared only after the old primary is gone and every standby has replayed all the WAL it received. The
+standby that is furthest ahead is promoted.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ from relay.tools.embedded.postgres.launch import Waiting
 from relay.tools.embedded.query import Line
 
 SETTLE_SECONDS = 600.0
-"""How long standbys may take to read what they have; seconds are usual, as for any recovery."""
+"""How long standbys may take to replay their WAL. It usually takes seconds."""
 
 PROMOTE_SECONDS = 60
 _LOOK_SECONDS = 0.1
 
-# The files of the log tell the newest timeline that it has anything of; the control file is behind. What was received
-# is unknown after a restart, and then what was replayed is all there is.
+# The timeline comes from the WAL file names, because the control file lags. The receive position is unknown after a
+# restart, in which case the replay position is used.
 _POSITION = """
     SELECT
         (SELECT max(left(name, 8)) FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$'),
@@ -37,7 +37,7 @@ _POSITION = """
 
 @dataclass(frozen=True, slots=True, order=True)
 class Position:
-    """How far a standby is in its primary's log: the timeline first, then bytes."""
+    """A position in the WAL, ordered by timeline and then by byte offset."""
 
     timeline: int
     bytes: int
@@ -47,14 +47,14 @@ class Position:
 
 
 def furthest(positions: Mapping[str, Position]) -> str:
-    """Whoever has the most; of equals the first by name."""
+    """Return the standby that is furthest ahead, breaking ties by name."""
     return max(sorted(positions), key=positions.__getitem__)
 
 
 def final_positions(lines: Mapping[str, Line], waiting: Waiting) -> Mapping[str, Position]:
-    """How far each standby is when it has read all that it has. Raises `EmbeddedFault`.
+    """Wait until all standbys have finished replaying, and return their positions. May raise `EmbeddedFault`.
 
-    Two looks must agree, since between what arrived and what was read there is a moment in which neither shows it.
+    Two consecutive samples must agree, because WAL that has just arrived may briefly show in neither position.
     """
     deadline = time.monotonic() + SETTLE_SECONDS
     before: Mapping[str, Position] = {}
@@ -66,7 +66,7 @@ def final_positions(lines: Mapping[str, Line], waiting: Waiting) -> Mapping[str,
         before = positions
         waiting.check()
         if time.monotonic() > deadline:
-            raise StartFailed(f"{' and '.join(lines)} are still reading their log after {SETTLE_SECONDS:.0f} s")
+            raise StartFailed(f"{' and '.join(lines)} are still replaying WAL after {SETTLE_SECONDS:.0f} s.")
         time.sleep(_LOOK_SECONDS)
 
 
@@ -76,7 +76,7 @@ def _look(line: Line) -> tuple[Position, bool]:
 
 
 def promote(line: Line) -> None:
-    """Make a standby take writes. Raises `EmbeddedFault`."""
+    """Promote a standby to primary. May raise `EmbeddedFault`."""
     answer = line.ask(f"SELECT pg_promote(true, {PROMOTE_SECONDS})", seconds=PROMOTE_SECONDS + 10.0)
     if answer != [["t"]]:
-        raise StartFailed(f"the standby at {line.sockets} did not become the primary in {PROMOTE_SECONDS} s")
+        raise StartFailed(f"The standby at {line.sockets} was not promoted within {PROMOTE_SECONDS} s.")

@@ -1,9 +1,8 @@
-"""The embedded servers of an installation, one or three, as one database.
+"""Start, stop and supervise one or three embedded servers as a single database.
 
-Owns their common start and stop, and their care while they run: who is started again, who becomes the primary, who is
-built anew. Leaves each step to its module. Invariants: one Relay process cares for all servers of a folder, so nobody
-has to be asked for consent; no data folder is replaced but by a complete copy of a primary that runs; a standby becomes
-the primary only when the old primary's folder is gone, its process has ended, and the other standby has no more.
+One Relay process supervises all servers, so no consensus is needed. A data directory is replaced only by a complete
+copy of a running primary. A standby is promoted only if the old primary's directory is gone, its process has exited,
+and no other standby is further ahead.
 """
 
 from __future__ import annotations
@@ -31,18 +30,18 @@ from relay.tools.embedded.replication.roles import Standing, caught_up, check_al
 from relay.tools.embedded.server import EmbeddedServer, silently
 
 WATCH_SECONDS = 5.0
-"""How often the primary is asked about its standbys."""
+"""How often to query the primary about its standbys."""
 
 STREAM_SECONDS = 15.0
-"""How long a start waits for the standbys to stream, before it goes on without them."""
+"""How long startup waits for the standbys to stream before continuing without them."""
 
 _LOOK_SECONDS = 0.1
 
 
 class EmbeddedReplicas:
-    """`count` servers (1 or 3) in ``DIR/pg``, of which one takes writes, and `quorum` of which must have a commit.
+    """`count` servers (1 or 3) in `DIR/pg`, of which `quorum` must have each commit.
 
-    `connections` may be open at once. Nothing happens before `start`. Not for several threads at once.
+    `connections` sets `max_connections`. Nothing happens until `start` is called. This class is not thread-safe.
     """
 
     def __init__(self, data_dir: Path, count: int = 1, *, quorum: int = 1, connections: int = CONNECTIONS) -> None:
@@ -59,18 +58,18 @@ class EmbeddedReplicas:
 
     @property
     def pids(self) -> tuple[int, ...]:
-        """The process numbers of the servers that were started, in the order of their names."""
+        """The process ids of the started servers, ordered by name."""
         return tuple(self._servers[name].pid for name in self._names if name in self._servers)
 
     def superuser_dsn(self, name: str) -> str:
-        """The address of one server for its superuser: for tests and repairs. Raises `EmbeddedFault` unless started."""
+        """Return a server's superuser URL, for tests and repairs. Raise `EmbeddedFault` if it is not started."""
         return self._server(name).superuser_dsn
 
     def start(self, on_progress: Callable[[str], None] = silently, *, give_up: threading.Event | None = None) -> None:
-        """Bring all of them up, and return when the primary takes writes; `on_progress` is told what takes time.
+        """Start all servers and return when the primary accepts writes.
 
-        Setting `give_up`, from another thread, ends it early. A standby that does not come up is told, and left to
-        `mend`. Raises `EmbeddedFault`, and then nothing runs.
+        Set `cancel` from another thread to abort. A standby that fails to start is reported and left to `repair`. If
+        this raises `EmbeddedFault`, no server is running.
         """
         waiting = _waiting(_once_each(on_progress), give_up)
         with told_in_words(self._layout), contextlib.ExitStack() as undo:
@@ -78,25 +77,25 @@ class EmbeddedReplicas:
             self._take(find_programs())
             standing = self._standing()
             if standing.primary is None and not standing.standbys:
-                self._start_again(self._names[0], waiting)  # which makes a new database
+                self._start_again(self._names[0], waiting)  # This creates a new database.
                 standing = self._standing()
             self._bring_up(standing, waiting)
             self._await_followers(waiting)
             undo.pop_all()
 
     def mend(self, on_progress: Callable[[str], None] = silently, *, give_up: threading.Event | None = None) -> bool:
-        """Look at all of them once, and set right what is wrong; return whether all is well.
+        """Check all servers once, repair any that failed, and return whether all are healthy.
 
-        Raises `EmbeddedFault` if there is no primary after it, which another call may change.
+        Raise `EmbeddedFault` if no primary is running afterward. A later call may succeed.
         """
         waiting = _waiting(on_progress, give_up)
         with told_in_words(self._layout):
             return self._bring_up(self._standing(), waiting)
 
     def stop(self) -> None:
-        """Stop all of them, the primary first, so that the standbys get all that it has. Does nothing if none runs.
+        """Stop all servers, starting with the primary so that the standbys receive all of its WAL.
 
-        Raises `EmbeddedFault` if one does not end, after the others were stopped.
+        If one does not exit, stop the others and then raise `EmbeddedFault`.
         """
         servers, self._servers = self._servers, {}
         lock, self._lock = self._lock, None
@@ -104,18 +103,18 @@ class EmbeddedReplicas:
             if lock is not None:
                 steps.callback(lock.release)
             for name in sorted(servers, key=self._is_standby, reverse=True):
-                steps.callback(servers[name].stop)  # the last is called first
+                steps.callback(servers[name].stop)  # Callbacks run in reverse order.
 
     def _take(self, programs: Programs) -> None:
-        """Find out whether the folders can be used, and become the one who does. Raises `EmbeddedFault`, `OSError`."""
+        """Validate the directories and take the supervisor lock. May raise `EmbeddedFault` or `OSError`."""
         there = [
             name for name in REPLICAS if data_directory.exists(Layout(self._data_dir, name).cluster, programs.major)
         ]
         accounts = {account_for(Layout(self._data_dir, name).cluster) for name in there or self._names[:1]}
         if len(accounts) > 1:
             raise DataFolderRefused(
-                f"{' and '.join(there)} in {self._layout.home} belong to different accounts; give them to one, with"
-                " chown -R"
+                f"{' and '.join(there)} in {self._layout.home} have different owners. Use `chown -R` to give "
+                "them the same owner."
             )
         self._layout.make_folders(passable=not accounts.pop().is_us)
         self._lock = Lock(self._layout.supervisor_lock)
@@ -123,7 +122,7 @@ class EmbeddedReplicas:
             check_alone(self._data_dir)
         self._programs = programs
         if len(there) > 1 or self._group is not None:
-            # Once there are standbys this number only grows: they refuse to follow a primary that allows more.
+            # With standbys, `max_connections` can only grow, because a standby's must be at least the primary's.
             known = [connections_of(programs, Layout(self._data_dir, name).cluster) for name in there]
             self._connections = max(self._connections, *known) if known else self._connections
 
@@ -151,14 +150,14 @@ class EmbeddedReplicas:
     def _start_again(self, name: str, waiting: Waiting) -> None:
         server = self._server(name)
         if server.started:
-            waiting.report(f"the server {name} has died; starting it again")
-        server.stop()  # what is left of it
+            waiting.report(f"Server {name} stopped unexpectedly. Restarting it")
+        server.stop()  # Release the dead server's resources.
         server.start_for(waiting)
         if self._group is not None:
             make_slots(server.line(), self._group.others(name))
 
     def _await_followers(self, waiting: Waiting) -> None:
-        """Wait a little until the standbys stream, and tell who is what."""
+        """Wait briefly for the standbys to stream, then report each server's role."""
         name = self._standing().primary
         if self._group is None or name is None:
             return
@@ -167,23 +166,25 @@ class EmbeddedReplicas:
         while len(streaming := self._streaming(name, others)) < len(others) and time.monotonic() < deadline:
             waiting.check()
             time.sleep(_LOOK_SECONDS)
-        waiting.report(f"{name} is the primary; its standbys that stream: {', '.join(streaming) or 'none yet'}")
+        waiting.report(f"{name} is the primary. Streaming standbys: {', '.join(streaming) or 'none yet'}")
 
     def _streaming(self, primary: str, others: tuple[str, ...]) -> list[str]:
         try:
             seen = followers(self._server(primary).line(), others)
-        except NoAnswer:  # it may be busy with what it has to recover
+        except NoAnswer:  # The primary may still be recovering.
             return []
         return [name for name, follower in seen.items() if follower.streams]
 
     def _fail_over(self, standing: Standing, waiting: Waiting) -> str:
-        """Make the standby that has the most the primary. Raises `EmbeddedFault`."""
+        """Promote the standby that is furthest ahead. May raise `EmbeddedFault`."""
         home = self._layout.home
         if not standing.standbys:
-            raise DataFolderRefused(f"all data folders in {home} are gone: stop Relay and put one back from a backup")
+            raise DataFolderRefused(
+                f"All data directories in {home} are gone. Stop Relay and restore one from a backup."
+            )
         check_promotable(self._data_dir, self._names, standing)
         for name in standing.gone:
-            waiting.report(f"{name} in {home} is gone, and it was the primary")
+            waiting.report(f"The primary {name} in {home} is gone")
             self._server(name).stop(hard=True)
             end_strays(Layout(self._data_dir, name), waiting.report)
         for name in standing.standbys:
@@ -191,14 +192,14 @@ class EmbeddedReplicas:
         positions = final_positions({name: self._server(name).line() for name in standing.standbys}, waiting)
         chosen = furthest(positions)
         told = ", ".join(f"{name} is at {at}" for name, at in positions.items())
-        waiting.report(f"{told}: {chosen} becomes the primary")
+        waiting.report(f"{told}. Promoting {chosen}")
         promote(self._server(chosen).line())
         return chosen
 
     def _make_answer(self, name: str, waiting: Waiting) -> None:
         server = self._server(name)
         if server.alive() and self._place_of(name) is None:
-            waiting.report(f"{name} runs and does not answer: it gets a start anew")
+            waiting.report(f"{name} is not responding. Restarting it")
             server.stop(hard=True)
         if not server.alive():
             self._start_again(name, waiting)
@@ -214,7 +215,7 @@ class EmbeddedReplicas:
             else:
                 self._start_or_build(name, primary, waiting)
         except EmbeddedFault as fault:
-            waiting.report(f"the standby {name} does not come up: {_one_line(fault)}")
+            waiting.report(f"Standby {name} failed to start: {_one_line(fault)}")
             return False
         return True
 
@@ -223,7 +224,7 @@ class EmbeddedReplicas:
             self._start_again(name, waiting)
         except StartFailed as fault:
             waiting.check()
-            waiting.report(f"the standby {name} does not start, and is built anew: {_one_line(fault)}")
+            waiting.report(f"Standby {name} failed to start and will be rebuilt: {_one_line(fault)}")
             self._build(name, primary, waiting)
 
     def _build(self, name: str, primary: EmbeddedServer, waiting: Waiting) -> None:
@@ -234,7 +235,7 @@ class EmbeddedReplicas:
         make_slots(server.line(), self._group.others(name))
 
     def _watch(self, primary: EmbeddedServer, others: tuple[str, ...], waiting: Waiting) -> bool:
-        """Ask the primary about its standbys now and then, and help those that do not follow."""
+        """Periodically check the standbys, and recover those that are not replicating."""
         now = time.monotonic()
         if now < self._watch_at:
             return True
@@ -242,7 +243,7 @@ class EmbeddedReplicas:
         try:
             seen = followers(primary.line(), others)
         except NoAnswer as fault:
-            waiting.report(f"the primary does not say who follows it: {_one_line(fault)}")
+            waiting.report(f"Cannot query the primary about its standbys: {_one_line(fault)}")
             return True
         if all(follower.streams for follower in seen.values()):
             caught_up(self._data_dir)
@@ -254,8 +255,8 @@ class EmbeddedReplicas:
         remedy = self._patience[name].judge(time.monotonic(), follower, place)
         if remedy is Remedy.NONE:
             return True
-        why = "lacks what its primary has no more" if follower.lost else "does not follow its primary"
-        waiting.report(f"the standby {name} {why}: it gets {remedy.value}")
+        why = "needs WAL that the primary has removed" if follower.lost else "is not replicating"
+        waiting.report(f"Standby {name} {why}. {remedy.value}")
         try:
             if remedy is Remedy.RESTART:
                 self._server(name).stop(hard=True)
@@ -263,14 +264,14 @@ class EmbeddedReplicas:
             else:
                 self._build(name, primary, waiting)
         except EmbeddedFault as fault:
-            waiting.report(f"the standby {name} does not come up: {_one_line(fault)}")
+            waiting.report(f"Standby {name} failed to start: {_one_line(fault)}")
             return False
         return True
 
     def _place_of(self, name: str) -> str | None:
         try:
             return position(self._server(name).line())
-        except EmbeddedFault:  # it says nothing, which its patience counts
+        except EmbeddedFault:  # The watchdog treats this as no progress.
             return None
 
     def _sound(self, name: str) -> bool:
@@ -285,7 +286,7 @@ def _waiting(on_progress: Callable[[str], None], give_up: threading.Event | None
 
 
 def _once_each(report: Callable[[str], None]) -> Callable[[str], None]:
-    """What is the same for all servers need be told once."""
+    """Wrap `report` so that a message common to several servers is reported only once."""
     told: set[str] = set()
 
     def tell(line: str) -> None:
