@@ -1,8 +1,6 @@
-"""A receiver that behaves on demand: well, badly, or in ways that senders trip over.
+"""A test receiver that simulates well-behaved and misbehaving endpoints.
 
-It stands in for a customer's endpoint: each first path segment is a mode (`/ok`, `/verify`, `/hang`, …),
-everything after it is free, so several endpoints can be told apart. What arrives is recorded exactly and can
-be asked for. It leaves signing to the sender's side on purpose: `verification` is written from the published
-descriptions alone, so that a mistake in one is not repeated in the other. Invariant: what it keeps is bounded
-in number and in bytes, and it says how much it let go.
+The first path segment selects a mode, such as `/ok`, `/verify` or `/hang`. The rest of the path is free, so it can
+distinguish endpoints. Requests are recorded, up to a limit, and can be queried. `verification` deliberately shares no
+code with Relay's signing, so that a mistake in one is not repeated in the other.
 """

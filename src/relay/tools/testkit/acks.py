@@ -1,8 +1,7 @@
-"""Explicit acks, sent some time after the 2xx.
+"""Send the delayed explicit acks of the `/ack-later` mode.
 
-Owns the calls back to Relay that `/ack-later` promises. Invariant: the work in the background is bounded (so
-many acks waiting, so many calls at once, so long for each), every ack ends as sent or as failed with its
-cause, and none outlives `close`.
+The number of pending acks, their concurrency and their duration are limited. Each ack is counted as sent or failed,
+unless `close` cancels it.
 """
 
 from __future__ import annotations
@@ -19,12 +18,12 @@ WAITING = 10_000
 AT_ONCE = 8
 CALL_SECONDS = 5.0
 PAUSES_SECONDS = (0.2, 1.0, 5.0)
-"""Before the second, third and fourth try of an ack that Relay could not take."""
+"""The delays before each retry of a failed ack."""
 
 
 @dataclass(frozen=True, slots=True)
 class AckCounts:
-    """What became of the promised acks."""
+    """The number of acks in each state."""
 
     waiting: int
     sent: int
@@ -55,7 +54,7 @@ class Acknowledger:
         self._last_failure: str | None = None
 
     def promise(self, receipt_id: str, delivery_id: str, seconds: float) -> bool:
-        """Ack the delivery after so many seconds. False, and no ack, where too many are waiting already."""
+        """Schedule an ack. Return False, without scheduling it, if too many are pending."""
         if len(self._tasks) >= self._most:
             return False
         task = asyncio.create_task(self._keep_promise(receipt_id, delivery_id, seconds))
@@ -64,16 +63,15 @@ class Acknowledger:
         return True
 
     def counts(self) -> AckCounts:
-        """How many acks wait, were taken by Relay, and failed for good."""
         return AckCounts(len(self._tasks), self._sent, self._failed, self._last_failure)
 
     async def settle(self) -> None:
-        """Wait until every ack that was promised is sent or has failed."""
+        """Wait until every scheduled ack has been sent or has failed."""
         while self._tasks:
             await asyncio.wait(self._tasks)
 
     async def close(self) -> None:
-        """Give up the acks that still wait, and close the connections."""
+        """Cancel pending acks and close the connections."""
         tasks = tuple(self._tasks)
         for task in tasks:
             task.cancel()
@@ -96,9 +94,9 @@ class Acknowledger:
         self._failed += 1
 
     async def _call(self, receipt_id: str, delivery_id: str) -> tuple[str | None, bool]:
-        """One call: its trouble (None if Relay took the ack), and whether another try may end better."""
+        """Send one ack. Return the error (None on success) and whether it is retryable."""
         if self._client is None:
-            # Environment proxies have no say in where an ack goes.
+            # Ignore proxy environment variables.
             self._client = httpx.AsyncClient(timeout=CALL_SECONDS, trust_env=False, headers=self._authorization)
         url = f"{self._relay_url}/v1/receipts/{receipt_id}/acks"
         try:

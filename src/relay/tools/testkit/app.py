@@ -1,8 +1,7 @@
-"""The receiver as an ASGI application.
+"""The receiver's ASGI application.
 
-Owns the way of one request: read the body, decide the reply, record, answer. Recording comes before the
-answer, so whoever saw an answer finds the request in the record. Invariant: every request whose body came in
-whole, to a path that is a mode, is recorded exactly once.
+Each complete request to a mode is recorded exactly once, before its response is sent. A client that has seen the
+response therefore finds the request in the log.
 """
 
 from __future__ import annotations
@@ -29,11 +28,11 @@ _OPTIONS_AT_MOST = 50
 
 
 class _Gone(Exception):
-    """The other side left before its request was complete."""
+    """The client disconnected before its request was complete."""
 
 
 class _TooLarge(Exception):
-    """The body passes `LARGEST_BODY`."""
+    """The body exceeds `MAX_BODY_BYTES`."""
 
 
 @dataclass(slots=True)
@@ -48,21 +47,21 @@ class _Request:
 
     @property
     def segments(self) -> tuple[str, ...]:
-        """The parts of the path between the slashes; empty ones are left out."""
+        """The non-empty path segments."""
         return tuple(filter(None, self.path.split("/")))
 
     def options(self) -> Mapping[str, str]:
-        """The last value of each option in the query. Raises `BadOption` where there are far too many."""
+        """Return the last value of each query option. Raise `BadOption` if there are too many."""
         if not self.query:
             return {}
         try:
             return dict(parse_qsl(self.query, keep_blank_values=True, max_num_fields=_OPTIONS_AT_MOST))
         except ValueError:
-            raise BadOption(f"the query has more than {_OPTIONS_AT_MOST} options") from None
+            raise BadOption(f"The query has more than {_OPTIONS_AT_MOST} options.") from None
 
 
 class ReceivingApp:
-    """The application; make one with `create_app`. It belongs to the event loop that first calls it."""
+    """The application that `create_app` returns. It must be used from a single event loop."""
 
     def __init__(
         self,
@@ -86,9 +85,9 @@ class ReceivingApp:
         self._control = Control(log, keyring, acknowledger, self._start_over)
 
     async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
-        """Answer one request (ASGI 3, only HTTP)."""
+        """Handle one HTTP request."""
         if scope["type"] != "http":
-            raise NotImplementedError(f"the receiver speaks HTTP, not {scope['type']}")
+            raise NotImplementedError(f"The receiver supports only HTTP, not {scope['type']}.")
         try:
             request = await _read(scope, receive)
         except _Gone:
@@ -96,18 +95,16 @@ class ReceivingApp:
             return
         except _TooLarge:
             self._log.note_incomplete()
-            await answer(problem(413, "too_large", f"at most {LARGEST_BODY} bytes are taken"), send)
+            await answer(problem(413, "too_large", f"The body exceeds {LARGEST_BODY} bytes."), send)
             return
         await self._respond(request, scope, receive, send)
 
     def release(self) -> None:
-        """Cut the connections that are held open on purpose (`/hang`, `/trickle`, …), so that a server can
-        stop.
-        """
+        """Abort the connections that modes such as `/hang` hold open, so that the server can stop."""
         self._responder.release()
 
     async def close(self) -> None:
-        """Give up what runs in the background. Call it after the last request."""
+        """Cancel background work. Call this after the last request."""
         await self._acknowledger.close()
 
     async def _respond(self, request: _Request, scope: Message, receive: Receive, send: Send) -> None:
@@ -125,7 +122,7 @@ class ReceivingApp:
         reply: Reply | None = document or self._send_message(request, segments, options)
         reply = reply or self._deliver(request, segments, options)
         if reply is None:
-            reply = problem(404, "no_such_mode", "there is no such mode; GET / lists them")
+            reply = problem(404, "no_such_mode", "Unknown mode. GET / lists the modes.")
         await self._responder.perform(reply, scope, receive, send)
 
     def _start_over(self) -> None:
@@ -133,7 +130,7 @@ class ReceivingApp:
         self._chats.clear()
 
     def _send_message(self, request: _Request, segments: tuple[str, ...], options: Mapping[str, str]) -> Reply | None:
-        """Answer and record a message to a chat service; None where the path is none of theirs."""
+        """Handle and record a request to a chat service, or return None for any other path."""
         reply = self._chats.sent(request.method, segments, options, request.body)
         if reply is not None:
             shown = replace(request, path=shown_path(request.path))
@@ -141,7 +138,7 @@ class ReceivingApp:
         return reply
 
     def _deliver(self, request: _Request, segments: tuple[str, ...], options: Mapping[str, str]) -> Reply | None:
-        """Decide the reply to a delivery and record it; None where the path is no mode."""
+        """Choose the reply to a delivery and record it, or return None for an unknown mode."""
         now = self._clock()
         refused: Refusal | None = None
         headers = dict(request.headers)
@@ -202,12 +199,11 @@ def create_app(
     log: ArrivalLog | None = None,
     on_arrival: Callable[[Arrival], None] | None = None,
 ) -> ReceivingApp:
-    """Make a receiver.
+    """Create a receiver.
 
-    `clock` gives Unix seconds. `keyring` has what `/verify` accepts. `relay_url` and `api_key`
-    are where and as whom explicit acks are sent. `keep_bodies` keeps every body, else those of urls with
-    `?body=1`. `log` takes other bounds than the default's. `on_arrival` is called on the loop after each
-    recording and must not wait.
+    `clock` returns Unix seconds, and `keyring` holds the secrets for `/verify`. Explicit acks are sent to `relay_url`
+    with `api_key`. Bodies are kept if `keep_bodies` is set or the URL has `?body=1`. Pass `log` to change the log's
+    limits. `on_arrival` is called on the event loop for each recorded request and must not block.
     """
     return ReceivingApp(
         clock=clock,
@@ -220,7 +216,7 @@ def create_app(
 
 
 async def _read(scope: Message, receive: Receive) -> _Request:
-    """Read a whole request. Raises `_Gone` or `_TooLarge`."""
+    """Read a complete request. May raise `_Disconnected` or `_TooLarge`."""
     message = await receive()
     body: bytes = message.get("body", b"")
     if message.get("more_body"):
@@ -238,7 +234,7 @@ async def _read(scope: Message, receive: Receive) -> _Request:
 
 
 async def _send_document(document: Document, send: Send) -> None:
-    """Send a document piece by piece; between the pieces the loop serves others."""
+    """Send a document in chunks, yielding to the event loop between them."""
     await send({"type": "http.response.start", "status": document.status, "headers": [*document.headers]})
     for piece in document.pieces:
         await send({"type": "http.response.body", "body": piece, "more_body": True})

@@ -1,8 +1,7 @@
-"""What arrived: the record of received requests.
+"""Record received requests and count each delivery id.
 
-Owns the arrivals, their order, and how often each delivery id came. It leaves to others what was answered and
-how it is shown. Invariant: the newest arrivals are kept, at most `keep` of them and at most `keep_bytes` of
-headers and bodies; whatever was let go is counted, so a reader knows whether the record is complete.
+The newest requests are kept, up to `keep` requests and `keep_bytes` of headers and bodies. Evictions are counted, so a
+reader can see whether the record is complete.
 """
 
 from __future__ import annotations
@@ -22,12 +21,11 @@ _LONGEST_ID = 200
 
 @dataclass(frozen=True, slots=True)
 class Arrival:
-    """One request that came in whole.
+    """One fully received request.
 
-    `number` counts arrivals from 1 since the record was last cleared; `at` is Unix seconds when the body was
-    complete; `count` is how often its delivery id had come by then, itself included (0 without an id).
-    `status` is what it was answered with, None where no status line was sent. `refusal` says why `/verify`
-    turned it down. `body` is None unless it was kept.
+    `number` counts from 1 since the log was cleared. `at` is the Unix time at which the body was complete. `count` is
+    how often the delivery id has arrived so far, or 0 without an id. `status` is the response status, or None if none
+    was sent. `refusal` is the reason that `/verify` rejected it. `body` is None unless it was kept.
     """
 
     number: int
@@ -46,27 +44,25 @@ class Arrival:
 
     @property
     def headers(self) -> tuple[tuple[str, str], ...]:
-        """Every header line as it came, in order; names in lower case, values as ISO 8859-1."""
+        """All headers in order, with lowercase names and values decoded as ISO 8859-1."""
         lines = self.header_lines.decode("latin-1").split("\r\n") if self.header_lines else []
         pairs = (line.partition(": ") for line in lines)
         return tuple((name, value) for name, _, value in pairs)
 
     def header(self, name: str) -> str | None:
-        """The value of the header (its name in lower case), lines of one name joined by commas; None without
-        it.
-        """
+        """Return the comma-joined values of the header with this lowercase name, or None."""
         values = [value for known, value in self.headers if known == name]
         return ", ".join(values) if values else None
 
     @property
     def weight(self) -> int:
-        """The bytes that it occupies in the record's budget."""
+        """The bytes that count toward the log's size limit."""
         return len(self.header_lines) + len(self.query) + len(self.path) + len(self.body or b"")
 
 
 @dataclass(frozen=True, slots=True)
 class Incoming:
-    """A complete request on its way into the record; see `Arrival` for the fields."""
+    """A request to be recorded. See `Arrival` for the fields."""
 
     at: float
     method: str
@@ -80,7 +76,7 @@ class Incoming:
 
 
 def delivery_id_of(headers: Iterable[tuple[bytes, bytes]]) -> str | None:
-    """The delivery's id, from the first header that bears one under any signature profile."""
+    """Return the delivery id from the header of any signature profile."""
     found = {name: value for name, value in headers if name in _ID_HEADERS}
     for name in _ID_HEADERS:
         if 0 < len(found.get(name, b"")) <= _LONGEST_ID:
@@ -89,14 +85,13 @@ def delivery_id_of(headers: Iterable[tuple[bytes, bytes]]) -> str | None:
 
 
 class ArrivalLog:
-    """The arrivals since the last clearing. Belongs to one event loop; nothing in it waits."""
+    """An in-memory log of received requests. It is not thread-safe."""
 
     def __init__(self, *, keep: int = KEEP, keep_bytes: int = KEEP_BYTES, keep_ids: int = KEEP_IDS) -> None:
         self._keep, self._keep_bytes, self._keep_ids = keep, keep_bytes, keep_ids
         self.clear()
 
     def clear(self) -> None:
-        """Start over, as if nothing had ever arrived."""
         self._kept: deque[Arrival] = deque()
         self._kept_bytes = 0
         self._counts: OrderedDict[str, int] = OrderedDict()
@@ -107,7 +102,7 @@ class ArrivalLog:
         self.incomplete = 0
 
     def add(self, incoming: Incoming) -> Arrival:
-        """Record a complete request; lets the oldest go where a bound is passed."""
+        """Record a request, and evict the oldest ones if a limit is exceeded."""
         delivery_id = delivery_id_of(incoming.headers)
         self.total += 1
         arrival = Arrival(
@@ -134,25 +129,23 @@ class ArrivalLog:
         return arrival
 
     def note_incomplete(self) -> None:
-        """Count a request whose sender left, or sent too much, before its body was complete."""
+        """Count a request whose client disconnected early or whose body was too large."""
         self.incomplete += 1
 
     def kept(self) -> list[Arrival]:
-        """The arrivals that are still known, oldest first; a copy that later arrivals do not change."""
+        """Return a copy of the retained arrivals, oldest first."""
         return list(self._kept)
 
     def latest(self, delivery_id: str) -> Arrival | None:
-        """The newest kept arrival with this delivery id."""
+        """Return the newest retained arrival with this delivery id."""
         return self._latest.get(delivery_id)
 
     def count(self, delivery_id: str) -> int:
-        """How often this delivery id came since the last clearing; 0 if never, or so long ago that it is
-        forgotten.
-        """
+        """Return how often this delivery id has arrived, or 0 if it is unknown or was evicted."""
         return self._counts.get(delivery_id, 0)
 
     def counts(self) -> dict[str, int]:
-        """How often each known delivery id came, longest unseen first; a copy."""
+        """Return a copy of the counts by delivery id, least recently seen first."""
         return dict(self._counts)
 
     def _count(self, delivery_id: str) -> int:

@@ -1,8 +1,7 @@
-"""What a person or a test asks the receiver itself: what arrived, which secrets count, what modes there are.
+"""The receiver's control routes: the help page, `/received` and `/secret`.
 
-Owns the routes beside the modes and the JSON of `/received`. Invariant: nothing here changes how a delivery
-is answered, but for `/secret` and for `DELETE /received`, which starts the modes over; a long record is
-rendered in pieces, so that deliveries are answered meanwhile.
+Only `/secret` and `DELETE /received` affect how deliveries are handled. Long responses are rendered in chunks, so that
+they do not block deliveries.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ from relay.tools.testkit.keyring import EVERYONE, Keyring
 from relay.tools.testkit.modes import MODES, Answer, BadOption, HeaderLines, problem
 
 PIECE = 50
-"""How many arrivals are rendered without a pause."""
+"""The number of arrivals to render before yielding to the event loop."""
 
 _NUMBER = re.compile(r"[0-9]{1,15}(\.[0-9]{1,9})?")
 _FIRST_INSTANT = 1e9
@@ -35,18 +34,18 @@ _BYTES: HeaderLines = (
 )
 _SECRET_TEXT = re.compile(r"[\x21-\x7e]{1,512}")
 _FRONT_PAGE = """\
-A receiver for Relay. Any path below a mode will do, so endpoints can be told apart: /ok/ledger-writer.
-With ?body=1 the body is kept.
+A test receiver for Relay. Add any path after a mode to distinguish endpoints: /ok/ledger-writer.
+Add ?body=1 to keep the request body.
 
 {modes}
 
-  POST /secret[/NAME]              accept the secret in the body on /verify, or on /verify/NAME alone
-  DELETE /secret[/NAME]            forget every secret, or those of that name
-  GET /received                    what arrived; narrowed by ?since=NUMBER, ?since=INSTANT, ?path=,
+  POST /secret[/NAME]              register the body as a secret for /verify, or only for /verify/NAME
+  DELETE /secret[/NAME]            remove all secrets, or those of NAME
+  GET /received                    list received requests; filter with ?since=NUMBER, ?since=TIME, ?path=,
                                    ?delivery_id=, ?limit=, ?headers=0
-  GET /received/counts             how often each delivery id arrived
-  GET /received/DELIVERY_ID/body   the bytes of its last arrival
-  DELETE /received                 start over
+  GET /received/counts             count the requests per delivery id
+  GET /received/DELIVERY_ID/body   get the body of the delivery's latest request
+  DELETE /received                 clear the log and reset the modes
 
 {chats}"""
 _TRUTHS = {"1": True, "true": True, "0": False, "false": False}
@@ -54,7 +53,7 @@ _TRUTHS = {"1": True, "true": True, "0": False, "false": False}
 
 @dataclass(frozen=True, slots=True)
 class Document:
-    """A JSON response in pieces."""
+    """A JSON response that is sent in chunks."""
 
     pieces: Iterator[bytes]
     status: int = 200
@@ -63,7 +62,7 @@ class Document:
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """A request to the receiver itself: `segments` is the path, split; `query` has the last value of an option."""
+    """A request to a control route. `query` has the last value of each option."""
 
     method: str
     segments: tuple[str, ...]
@@ -73,7 +72,7 @@ class Question:
 
 @dataclass(frozen=True, slots=True)
 class _Selection:
-    """Which arrivals are wanted, and how much of each."""
+    """The filter and output options of `/received`."""
 
     is_wanted: Callable[[Arrival], bool]
     limit: int | None
@@ -81,7 +80,7 @@ class _Selection:
 
 
 class Control:
-    """The receiver's own routes. `start_over` is called when the record is cleared."""
+    """The control routes. `on_reset` is called when the log is cleared."""
 
     def __init__(
         self, log: ArrivalLog, keyring: Keyring, acknowledger: Acknowledger, start_over: Callable[[], None]
@@ -92,7 +91,7 @@ class Control:
         self._start_over = start_over
 
     def respond(self, question: Question) -> Answer | Document | None:
-        """Answer a question; None where the path is none of the receiver's own. Raises `BadOption`."""
+        """Handle a control request, or return None for any other path. May raise `BadOption`."""
         match question.segments:
             case ():
                 routes: Mapping[str, Callable[[], Answer | Document]] = {"GET": _front_page}
@@ -140,9 +139,9 @@ class Control:
     def _body(self, delivery_id: str) -> Answer:
         arrival = self._log.latest(delivery_id)
         if arrival is None:
-            return problem(404, "not_found", "no arrival with this delivery id is kept")
+            return problem(404, "not_found", "No request with this delivery id is recorded.")
         if arrival.body is None:
-            return problem(404, "body_not_kept", "bodies are kept where the endpoint's url has ?body=1")
+            return problem(404, "body_not_kept", "The body was not kept. Add ?body=1 to the endpoint's URL.")
         return Answer(200, _BYTES, arrival.body)
 
     def _clear(self) -> Answer:
@@ -153,7 +152,7 @@ class Control:
     def _trust(self, name: str, body: bytes) -> Answer:
         text = body.decode("ascii", "replace").strip()
         if not _SECRET_TEXT.fullmatch(text):
-            raise BadOption("the body is the secret as text: 1 to 512 visible ASCII characters")
+            raise BadOption("The body must be the secret: 1 to 512 visible ASCII characters.")
         return _kept(lambda: self._keyring.add(Secret(text), name))
 
     def _distrust(self, name: str) -> Answer:
@@ -161,11 +160,13 @@ class Control:
 
 
 def _kept(change: Callable[[], None]) -> Answer:
-    """Change the keyring; that it holds only until the receiver stops is worth an error."""
+    """Apply a change to the keyring. Return 500 if it could not be saved."""
     try:
         change()
     except OSError as fault:
-        return problem(500, "not_kept", f"it holds, but only until the receiver stops: {fault.strerror}")
+        return problem(
+            500, "not_kept", f"The change could not be saved and lasts only until the receiver stops: {fault.strerror}."
+        )
     return Answer(204, ())
 
 
@@ -176,14 +177,14 @@ def _front_page() -> Answer:
 
 def _method_not_allowed(methods: Iterable[str]) -> Answer:
     allowed = ", ".join(methods)
-    refusal = problem(405, "method_not_allowed", f"this path takes {allowed}")
+    refusal = problem(405, "method_not_allowed", f"Allowed methods: {allowed}.")
     return Answer(405, (*refusal.headers, (b"allow", allowed.encode())), refusal.body)
 
 
 def _pieces(
     head: Mapping[str, object], arrivals: Sequence[Arrival], counts: Mapping[str, int], *, with_headers: bool
 ) -> Iterator[bytes]:
-    """The document of `/received`, `PIECE` arrivals at a time."""
+    """Yield the JSON of `/received`, `CHUNK_SIZE` arrivals at a time."""
     yield msgspec.json.encode(head)[:-1] + b',"data":['
     for start in range(0, len(arrivals), PIECE):
         rendered = [_render(arrival, with_headers=with_headers) for arrival in arrivals[start : start + PIECE]]
@@ -192,7 +193,7 @@ def _pieces(
 
 
 def _count_pieces(head: Mapping[str, object] | None, counts: Mapping[str, int]) -> Iterator[bytes]:
-    """The end of a document: its `counts`. It is a document of its own where there is a `head`."""
+    """Yield the `counts` that end a document, or a complete document if `head` is given."""
     yield (b"]" if head is None else msgspec.json.encode(head)[:-1]) + b',"counts":{'
     remaining, separator = iter(counts.items()), b""
     while piece := dict(islice(remaining, 10 * PIECE)):
@@ -202,9 +203,7 @@ def _count_pieces(head: Mapping[str, object] | None, counts: Mapping[str, int]) 
 
 
 def _render(arrival: Arrival, *, with_headers: bool) -> dict[str, object]:
-    """One arrival as JSON. A header that came more than once is joined by commas and named in
-    `repeated_headers`.
-    """
+    """Render an arrival. Repeated headers are joined with commas and listed in `repeated_headers`."""
     rendered: dict[str, object] = {
         "number": arrival.number,
         "at": datetime.fromtimestamp(arrival.at, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z"),
@@ -230,17 +229,17 @@ def _render(arrival: Arrival, *, with_headers: bool) -> dict[str, object]:
 
 
 def _selection(query: Mapping[str, str]) -> _Selection:
-    """Read the options of `/received`. Raises `BadOption` for an unknown one, naming those that there are."""
+    """Parse the options of `/received`. May raise `BadOption`."""
     known = ("since", "path", "delivery_id", "limit", "headers")
     for name in query:
         if name not in known:
-            raise BadOption(f"there is no option {name[:40]!r}; there are {', '.join(known)}")
+            raise BadOption(f"Unknown option {name[:40]!r}. Allowed: {', '.join(known)}.")
     limit = query.get("limit")
     if limit is not None and not re.fullmatch(r"[0-9]{1,9}", limit):
-        raise BadOption("limit has to be a whole number")
+        raise BadOption("`limit` must be a whole number.")
     headers = _TRUTHS.get(query.get("headers", "1"))
     if headers is None:
-        raise BadOption("headers is 1 or 0")
+        raise BadOption("`headers` must be 1 or 0.")
     return _Selection(_filter(query), None if limit is None else int(limit), headers)
 
 
@@ -255,10 +254,9 @@ def _filter(query: Mapping[str, str]) -> Callable[[Arrival], bool]:
 
 
 def _since(text: str) -> Callable[[Arrival], bool]:
-    """Read `since`: a small number is an arrival's (those after it are meant), else it is an instant (from it
-    on).
+    """Parse `since` as an arrival number (exclusive) if it is small, or else as a time (inclusive).
 
-    Instants are RFC 3339, or Unix seconds or milliseconds.
+    A time is RFC 3339, Unix seconds or Unix milliseconds.
     """
     if not _NUMBER.fullmatch(text):
         return _since_instant(text)
@@ -274,7 +272,7 @@ def _since_instant(text: str) -> Callable[[Arrival], bool]:
         # A plus sign that was not escaped in the query arrives as a space.
         moment = datetime.fromisoformat(text.replace(" ", "+"))
     except ValueError:
-        raise BadOption("since is the number of an arrival, an RFC 3339 time or Unix seconds") from None
+        raise BadOption("`since` must be an arrival number, an RFC 3339 time or Unix seconds.") from None
     instant = (moment if moment.tzinfo else moment.replace(tzinfo=UTC)).timestamp()
     return lambda arrival: arrival.at >= instant
 

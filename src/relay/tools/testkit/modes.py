@@ -1,8 +1,6 @@
-"""The modes: what each first path segment answers with.
+"""The receiver's modes, as pure functions from a request to a `Reply`.
 
-Owns the table of modes and their options, as pure functions from a request to a `Reply`; carrying a reply out
-is left to `answers`. Invariant: every option is checked and bounded here, so no reply can hold the receiver
-longer, or make it send more, than the limits below.
+All options are validated here, which limits the duration and size of every reply. `responses` sends the replies.
 """
 
 from __future__ import annotations
@@ -34,12 +32,12 @@ _PROBLEM: HeaderLines = ((b"content-type", b"application/problem+json"),)
 
 
 class BadOption(ValueError):
-    """The path or the query of a request cannot be followed; the text says what would do."""
+    """A request has an invalid path or query option. The message says what is allowed."""
 
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """An ordinary response, at once."""
+    """An ordinary response that is sent immediately."""
 
     status: int
     headers: HeaderLines = _TEXT
@@ -48,20 +46,19 @@ class Answer:
 
 @dataclass(frozen=True, slots=True)
 class Later:
-    """An ordinary response after so many seconds."""
+    """An ordinary response that is sent after a delay."""
 
     seconds: float
     answer: Answer
 
     @property
     def status(self) -> int:
-        """The status of the answer to come."""
         return self.answer.status
 
 
 @dataclass(frozen=True, slots=True)
 class Flood:
-    """A body of so many bytes, as fast as it is read."""
+    """A body of `size` bytes, sent as fast as the client reads it."""
 
     status: int
     size: int
@@ -69,7 +66,7 @@ class Flood:
 
 @dataclass(frozen=True, slots=True)
 class Trickle:
-    """A response whose body never ends: a byte at once, and then one each `seconds`."""
+    """An endless body, sent at one byte every `seconds`."""
 
     status: int
     seconds: float
@@ -77,7 +74,7 @@ class Trickle:
 
 @dataclass(frozen=True, slots=True)
 class Bomb:
-    """A gzip body of a few kilobytes that unpacks to so many mebibytes of zeros."""
+    """A small gzip body that expands to `mebibytes` of zeros."""
 
     mebibytes: int
     status: int = 200
@@ -85,21 +82,21 @@ class Bomb:
 
 @dataclass(frozen=True, slots=True)
 class Hang:
-    """No answer at all; the connection stays open until the other side has enough."""
+    """No response. The connection stays open until the client disconnects."""
 
     status: None = None
 
 
 @dataclass(frozen=True, slots=True)
 class Reset:
-    """The connection is reset: in the middle of a response's body, or before its first byte (status None)."""
+    """A connection reset in the middle of the body, or before the first byte if `status` is None."""
 
     status: int | None = 200
 
 
 @dataclass(frozen=True, slots=True)
 class AckLater:
-    """202 at once, and the explicit ack of the delivery after so many seconds."""
+    """An immediate 202, followed by an explicit ack after `seconds`."""
 
     seconds: float
     receipt_id: str
@@ -112,11 +109,11 @@ Reply = Answer | Later | Flood | Trickle | Bomb | Hang | Reset | AckLater
 
 @dataclass(frozen=True, slots=True)
 class ModeRequest:
-    """A complete request, as a mode sees it.
+    """The input to a mode.
 
-    `rest` is the path below the mode, split; `query` holds the last value of each option; header names are in
-    lower case. `visit` counts the requests to this path, from 1. `refusal` is a function, since only one mode
-    verifies.
+    `rest` holds the path segments after the mode. `query` has the last value of each option, and header names are
+    lowercase. `request_number` counts requests to this path from 1. `verify` is a function because only one mode needs
+    it.
     """
 
     path: str
@@ -129,7 +126,7 @@ class ModeRequest:
 
 @dataclass(frozen=True, slots=True)
 class Mode:
-    """One mode: how it is asked for, what it does in a line, and the function that plans its reply."""
+    """A mode's help text and the function that chooses its reply."""
 
     usage: str
     summary: str
@@ -137,13 +134,13 @@ class Mode:
 
 
 def plan(mode: str, request: ModeRequest) -> Reply | None:
-    """Decide the reply; None where there is no such mode. Raises `BadOption` where an option makes no sense."""
+    """Return the mode's reply, or None for an unknown mode. May raise `InvalidOption`."""
     known = MODES.get(mode)
     return None if known is None else known.plan(request)
 
 
 def problem(status: int, code: str, detail: str) -> Answer:
-    """A problem document (RFC 9457) as an answer."""
+    """Return an RFC 9457 problem response."""
     document = {"title": HTTPStatus(status).phrase, "status": status, "code": code, "detail": detail}
     return Answer(status, _PROBLEM, msgspec.json.encode(document))
 
@@ -167,7 +164,7 @@ def _always500(_: ModeRequest) -> Reply:
 def _status(request: ModeRequest) -> Reply:
     code = request.rest[0] if request.rest else ""
     if not re.fullmatch(r"[2-5][0-9]{2}", code):
-        raise BadOption("ask for a status from 200 to 599, for example /status/503")
+        raise BadOption("Give a status from 200 to 599, for example /status/503.")
     return _plain(int(code))
 
 
@@ -204,7 +201,7 @@ def _hang(_: ModeRequest) -> Reply:
 def _reset(request: ModeRequest) -> Reply:
     at = request.query.get("at", "body")
     if at not in ("body", "start"):
-        raise BadOption("at is body (in the middle of it) or start (before the first byte)")
+        raise BadOption("`at` must be body (mid-response) or start (before the first byte).")
     return Reset(200 if at == "body" else None)
 
 
@@ -212,7 +209,7 @@ def _redirect(request: ModeRequest) -> Reply:
     to = request.query.get("to", "/ok")
     status = _status_option(request, 302)
     if not 300 <= status <= 399:
-        raise BadOption("status has to be from 300 to 399")
+        raise BadOption("`status` must be from 300 to 399.")
     return Answer(status, (*_TEXT, (b"location", quote(to, safe=_URL_CHARACTERS).encode())))
 
 
@@ -233,37 +230,37 @@ def _ack_later(request: ModeRequest) -> Reply:
         ids.parse(ids.RECEIPT, receipt_id)
         delivery = UUID(delivery_id)
     except ValueError:
-        raise BadOption("an ack needs the headers Relay-Receipt-Id and Relay-Delivery-Id") from None
+        raise BadOption("An ack requires the Relay-Receipt-Id and Relay-Delivery-Id headers.") from None
     return AckLater(_seconds(request, 1_000), receipt_id, str(delivery))
 
 
 MODES: Mapping[str, Mode] = {
     "ok": Mode("/ok", "200", _ok),
-    "verify": Mode("/verify", "200 if signature, timestamp and digest are right, else 401 with the reason", _verify),
+    "verify": Mode("/verify", "200 if the signature, timestamp and digest are valid, otherwise 401", _verify),
     "always500": Mode("/always500", "500", _always500),
-    "status": Mode("/status/{code}", "that status, 200 to 599", _status),
-    "slow": Mode("/slow?ms=1000&status=200", "an answer after that time", _slow),
-    "flaky": Mode("/flaky?pct=50&seed=&status=500", "fails that share of requests, the same ones each time", _flaky),
-    "429": Mode("/429?retry_after=1", "429 with that Retry-After, sent as it is given", _too_many),
-    "bigbody": Mode("/bigbody?kb=1024&status=200", "a body of that size", _bigbody),
-    "trickle": Mode("/trickle?ms=50&status=200", "a body that drips a byte each so often and never ends", _trickle),
-    "hang": Mode("/hang", "accepts, never answers", _hang),
-    "reset": Mode("/reset?at=body", "resets the connection in mid-response, or before it (at=start)", _reset),
-    "redirect": Mode("/redirect?to=/ok&status=302", "a redirect to that place", _redirect),
-    "gzipbomb": Mode("/gzipbomb?mb=100", "a small gzip body that unpacks to that size", _gzipbomb),
-    "toggle": Mode("/toggle?every=1&status=500", "flips up and down after every so many requests", _toggle),
-    "ack-later": Mode("/ack-later?ms=1000", "202, and the explicit ack after that time", _ack_later),
+    "status": Mode("/status/{code}", "the given status, 200 to 599", _status),
+    "slow": Mode("/slow?ms=1000&status=200", "responds after the given delay", _slow),
+    "flaky": Mode("/flaky?pct=50&seed=&status=500", "fails the given percentage of requests, reproducibly", _flaky),
+    "429": Mode("/429?retry_after=1", "429 with the given Retry-After, sent verbatim", _too_many),
+    "bigbody": Mode("/bigbody?kb=1024&status=200", "a body of the given size", _bigbody),
+    "trickle": Mode("/trickle?ms=50&status=200", "an endless body, one byte per interval", _trickle),
+    "hang": Mode("/hang", "accepts the request and never responds", _hang),
+    "reset": Mode("/reset?at=body", "resets the connection mid-response, or before it (at=start)", _reset),
+    "redirect": Mode("/redirect?to=/ok&status=302", "redirects to the given location", _redirect),
+    "gzipbomb": Mode("/gzipbomb?mb=100", "a small gzip body that expands to the given size", _gzipbomb),
+    "toggle": Mode("/toggle?every=1&status=500", "alternates success and failure every N requests", _toggle),
+    "ack-later": Mode("/ack-later?ms=1000", "202, then an explicit ack after the given delay", _ack_later),
 }
 
 
 def _plain(status: int) -> Answer:
-    """The status with its phrase as the body, as far as that status may have one."""
+    """Return a response whose body is the status phrase, if the status allows a body."""
     if status in (204, 205, 304):
         return Answer(status, ())
     try:
         phrase = HTTPStatus(status).phrase
     except ValueError:
-        phrase = "no name for this status"
+        phrase = "Unknown Status"
     return Answer(status, body=f"{status} {phrase}\n".encode())
 
 
@@ -276,7 +273,7 @@ def _number(request: ModeRequest, name: str, default: float, *, most: float, lea
     except ValueError:
         number = math.nan
     if not least <= number <= most:
-        raise BadOption(f"{name} has to be a number from {least:g} to {most:g}")
+        raise BadOption(f"`{name}` must be a number from {least:g} to {most:g}.")
     return number
 
 
@@ -290,5 +287,5 @@ def _status_option(request: ModeRequest, default: int) -> int:
 
 def _header_value(name: str, value: str) -> bytes:
     if not _HEADER_VALUE.fullmatch(value):
-        raise BadOption(f"{name} has to be visible ASCII, or empty")
+        raise BadOption(f"`{name}` must be printable ASCII or empty.")
     return value.encode("ascii")

@@ -1,7 +1,7 @@
-"""Carrying a reply out: from a decision to bytes, silence or a reset on the connection.
+"""Write each kind of `Reply` to the connection.
 
-Owns how each `Reply` looks on the wire. Invariant: whatever a reply holds open ends when the other side
-leaves, when `release` is called, or after `LONGEST_HOLD_SECONDS`.
+A connection that is held open is closed when the client disconnects, when `release` is called, or after
+`MAX_HOLD_SECONDS`.
 """
 
 from __future__ import annotations
@@ -31,9 +31,7 @@ from relay.tools.testkit.modes import (
 )
 
 TRANSPORT = "relay.testkit.transport"
-"""The ASGI extension through which a reply reaches the connection; its entry `transport` is the asyncio
-transport.
-"""
+"""The ASGI extension whose `transport` entry exposes the asyncio transport."""
 
 LONGEST_HOLD_SECONDS = 3600.0
 
@@ -44,7 +42,7 @@ Send = Callable[[Message], Awaitable[None]]
 _MEBIBYTE = 1024 * 1024
 _CHUNK = bytes(range(32, 127)).ljust(64, b"-") * 690
 _PAUSE_EVERY = 16
-"""After so many chunks without a wait the loop gets its turn."""
+"""The number of chunks to send before yielding to the event loop."""
 
 _GZIP_HEAD = bytes((0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 2, 255))
 _LINGER_NOT = struct.pack("ii", 1, 0)
@@ -53,7 +51,7 @@ _GZIP: HeaderLines = ((b"content-type", b"text/plain"), (b"content-encoding", b"
 
 
 class Responder:
-    """Carries out the replies of one receiver, and can let go of everyone it holds."""
+    """Sends replies and tracks the connections that they hold open."""
 
     def __init__(self, acknowledger: Acknowledger) -> None:
         self._acknowledger = acknowledger
@@ -61,7 +59,7 @@ class Responder:
         self._released = False
 
     async def perform(self, reply: Reply, scope: Message, receive: Receive, send: Send) -> None:
-        """Answer one request, whose body has been read, as the reply says."""
+        """Send the reply. The request body must already have been read."""
         if isinstance(reply, Answer):
             await answer(reply, send)
             return
@@ -87,7 +85,7 @@ class Responder:
                     assert_never(reply)
 
     def release(self) -> None:
-        """Cut every connection that a reply holds open now, and any that would be held from now on."""
+        """Abort all connections that are held open, now and in the future."""
         self._released = True
         for transport in tuple(self._held):
             transport.abort()
@@ -109,17 +107,17 @@ class Responder:
         if self._acknowledger.promise(reply.receipt_id, reply.delivery_id, reply.seconds):
             await answer(Answer(reply.status, body=b"the ack follows\n"), send)
         else:
-            await answer(problem(503, "too_many_acks", "too many acks are waiting already"), send)
+            await answer(problem(503, "too_many_acks", "Too many acks are pending."), send)
 
 
 def transport_of(scope: Message) -> asyncio.Transport | None:
-    """The connection under this request, where the server lets an application reach it."""
+    """Return the request's transport, if the server exposes it."""
     extension = scope.get("extensions", {}).get(TRANSPORT)
     return None if extension is None else extension["transport"]
 
 
 async def answer(reply: Answer, send: Send) -> None:
-    """Send an ordinary response with its length."""
+    """Send a complete response."""
     headers = [*reply.headers]
     if reply.status not in (204, 304):
         headers.append((b"content-length", b"%d" % len(reply.body)))
@@ -128,7 +126,7 @@ async def answer(reply: Answer, send: Send) -> None:
 
 
 async def _left_within(seconds: float, receive: Receive) -> bool:
-    """Wait until the other side leaves, at most so long; True if it left."""
+    """Return whether the client disconnected within `seconds`."""
     try:
         async with asyncio.timeout(seconds):
             while (await receive())["type"] != "http.disconnect":
@@ -139,14 +137,14 @@ async def _left_within(seconds: float, receive: Receive) -> bool:
 
 
 async def _abort(transport: asyncio.Transport | None, receive: Receive) -> None:
-    """Cut the connection, and wait for the server to notice, so that it does not answer in our place."""
+    """Abort the connection and wait for the server to notice, so that it does not send its own response."""
     if transport is not None:
         transport.abort()
         await _left_within(LONGEST_HOLD_SECONDS, receive)
 
 
 async def _stream(status: int, headers: HeaderLines, size: int, chunks: Iterator[bytes], send: Send) -> None:
-    """Send a body of known size in chunks; waits whenever the other side is slower."""
+    """Send a body of known size in chunks, with backpressure."""
     length = (b"content-length", b"%d" % size)
     await send({"type": "http.response.start", "status": status, "headers": [*headers, length]})
     for number, chunk in enumerate(chunks, start=1):
@@ -171,9 +169,9 @@ async def _trickle(reply: Trickle, receive: Receive, send: Send, transport: asyn
 
 
 async def _reset(reply: Reset, receive: Receive, send: Send, transport: asyncio.Transport | None) -> None:
-    """Close with RST: what was sent may be read, and then the connection is gone."""
+    """Close the connection with a TCP RST, optionally after sending part of a response."""
     if transport is None:
-        await answer(problem(501, "no_transport", "this server does not let a connection be reset"), send)
+        await answer(problem(501, "no_transport", "This server cannot reset connections."), send)
         return
     if reply.status is not None:
         length = (b"content-length", b"%d" % len(_CHUNK))
@@ -185,7 +183,7 @@ async def _reset(reply: Reset, receive: Receive, send: Send, transport: asyncio.
 
 
 async def _flushed(transport: asyncio.Transport) -> None:
-    """Wait, at most a second, until what was written is with the kernel."""
+    """Wait up to a second for the write buffer to drain."""
     for _ in range(100):
         if transport.is_closing() or transport.get_write_buffer_size() == 0:
             return
@@ -194,8 +192,8 @@ async def _flushed(transport: asyncio.Transport) -> None:
 
 @cache
 def _bomb_parts() -> tuple[bytes, bytes]:
-    """A mebibyte of zeros as a deflate block that may be repeated at will, and the end of such a stream."""
-    # A full flush ends on a byte and forgets what came before: repetitions need no history.
+    """Return a repeatable deflate block for one mebibyte of zeros, and the end of the stream."""
+    # A full flush aligns the block to a byte and resets the history, which makes it repeatable.
     compressor = zlib.compressobj(9, zlib.DEFLATED, -zlib.MAX_WBITS)
     block = compressor.compress(bytes(_MEBIBYTE)) + compressor.flush(zlib.Z_FULL_FLUSH)
     return block, compressor.flush(zlib.Z_FINISH)

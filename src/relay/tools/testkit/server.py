@@ -1,7 +1,6 @@
-"""Serving the receiver: a socket, uvicorn on top of it, and a stop that is prompt.
+"""Serve the receiver with uvicorn.
 
-Owns the listening socket and the server's life. Invariant: once `stop` is set, `serve` returns within
-twice `GRACE_SECONDS`, whatever modes still hold connections open.
+`serve` returns within twice `GRACE_SECONDS` after `stop` is set, even if modes are holding connections open.
 """
 
 from __future__ import annotations
@@ -37,7 +36,7 @@ class Tls:
 
 
 class _TransportInScope(HttpToolsProtocol):
-    """Lets the application reach the connection, which ASGI hides: `/reset` has to tell the kernel how to close."""
+    """Exposes the transport in the ASGI scope, which `/reset` needs to set socket options."""
 
     def on_message_begin(self) -> None:
         super().on_message_begin()
@@ -45,7 +44,7 @@ class _TransportInScope(HttpToolsProtocol):
 
 
 class _Server(uvicorn.Server):
-    """uvicorn's server, but stopped by an event: it takes no signals, does not wake up to look, and stops promptly."""
+    """A uvicorn server that waits for an event to stop, instead of handling signals and polling."""
 
     def __init__(
         self, config: uvicorn.Config, app: ReceivingApp, stop: asyncio.Event, ready: Callable[[], None]
@@ -60,7 +59,7 @@ class _Server(uvicorn.Server):
         await self._stop.wait()
 
     async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
-        """Cut what is held open, finish the answers under way within `GRACE_SECONDS`, then cut the rest."""
+        """Abort held connections, give other responses `GRACE_SECONDS` to finish, then abort the rest."""
         for server in self.servers:
             server.close()
         for listener in sockets or ():
@@ -83,7 +82,7 @@ class _Server(uvicorn.Server):
 
 
 def listen(host: str, port: int) -> socket.socket:
-    """Bind and listen; port 0 takes a free one. Raises `OSError` where the address cannot be had."""
+    """Bind and listen. Port 0 selects a free port. May raise `OSError`."""
     family = socket.AF_INET6 if ":" in host else socket.AF_INET
     return socket.create_server((host, port), family=family, backlog=BACKLOG)
 
@@ -96,10 +95,9 @@ async def serve(
     ready: Callable[[tuple[str, int]], None] | None = None,
     tls: Tls | None = None,
 ) -> None:
-    """Serve the receiver on a listening socket until `stop` is set, then close both.
+    """Serve the receiver until `stop` is set, then close the socket and the application.
 
-    `ready` is called once with host and port when connections are accepted. What the modes hold open is cut at the
-    stop. With `tls` it speaks HTTPS alone.
+    `ready` is called with the host and port once connections are accepted. With `tls`, only HTTPS is served.
     """
     host, port = listener.getsockname()[:2]
     server = _Server(_config(app, tls), app, stop, lambda: None if ready is None else ready((host, port)))
@@ -118,7 +116,7 @@ def _config(app: ReceivingApp, tls: Tls | None) -> uvicorn.Config:
         lifespan="off",
         interface="asgi3",
         log_config=None,
-        log_level="error",  # malformed requests are no news here
+        log_level="error",  # Do not log malformed requests.
         access_log=False,
         proxy_headers=False,
         server_header=False,

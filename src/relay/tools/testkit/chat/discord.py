@@ -1,8 +1,7 @@
-"""A fake of Discord's webhooks: `POST /api/webhooks/<id>/<token>` with its documented errors and limits.
+"""A fake of Discord's `POST /api/webhooks/<id>/<token>`, with its documented errors and limits.
 
-Owns the reading of a request and the words of the answers, as Discord has them. Any token of the right form is taken.
-It pings whatever a message does not forbid to be pinged, so that a test sees what would have rung. Invariant: without
-`wait=true` a message that is not kept is answered like one that is.
+Any well-formed token is accepted. Mentions that the message does not suppress are recorded as pings. As on Discord, a
+dropped message looks like a success unless `wait=true` is set.
 """
 
 from __future__ import annotations
@@ -33,7 +32,7 @@ ERRORS: Mapping[str, tuple[int, int, str]] = {
 }
 
 WEBHOOK_LIMIT = Limit(5, 2.0)
-"""Requests that one webhook takes; Discord documents no number, and this one is what it has been seen to do."""
+"""The rate limit per webhook. Discord does not document it, so this is the observed value."""
 
 _TOKEN = re.compile(r"[A-Za-z0-9_-]+")
 _SNOWFLAKE = re.compile(r"[0-9]{1,20}")
@@ -46,12 +45,11 @@ _PINGS = {
 
 
 def make_service() -> Service:
-    """Webhooks by which nothing was said yet."""
     return Service(tuple(ERRORS), lambda _: WEBHOOK_LIMIT)
 
 
 def webhook_of(segments: tuple[str, ...]) -> tuple[str, str] | None:
-    """The id and the token in a webhook's path, None if it is none: `[/api[/v10]]/webhooks/<id>/<token>`."""
+    """Return the id and token from `[/api[/v10]]/webhooks/<id>/<token>`, or None for any other path."""
     if segments[:1] == ("api",):
         segments = segments[2:] if len(segments) > 1 and _VERSION.fullmatch(segments[1]) else segments[1:]
     if len(segments) != 3 or segments[0] != "webhooks":
@@ -60,7 +58,7 @@ def webhook_of(segments: tuple[str, ...]) -> tuple[str, str] | None:
 
 
 def respond(service: Service, webhook: str, token: str, *, wait: bool, body: bytes, now: float) -> Answer:
-    """Answer the execution of a webhook."""
+    """Handle an Execute Webhook request."""
     if not _SNOWFLAKE.fullmatch(webhook):
         return _invalid("webhook_id", "NUMBER_TYPE_COERCE", "Value is not snowflake.")
     if not _TOKEN.fullmatch(token):
@@ -79,7 +77,7 @@ def respond(service: Service, webhook: str, token: str, *, wait: bool, body: byt
 
 
 def _check(sent: Mapping[str, object]) -> Answer | None:
-    """Why the message is refused, None if it is not."""
+    """Return an error response if the message is invalid."""
     content, embeds, username = sent.get("content"), sent.get("embeds"), sent.get("username")
     if content is not None and not isinstance(content, str):
         return _invalid("content", "STRING_TYPE_CONVERT", "Could not interpret as string.")
@@ -105,7 +103,7 @@ def _keep(service: Service, webhook: str, sent: Mapping[str, object], *, wait: b
 
 
 def _pings(content: str, allowed: object) -> tuple[str, ...]:
-    """The mentions in a text that would ring."""
+    """Return the mentions that would notify someone."""
     parse = allowed.get("parse", []) if isinstance(allowed, dict) else list(_PINGS)
     return tuple(found for kind, pattern in _PINGS.items() if kind in parse for found in pattern.findall(content))
 
@@ -119,7 +117,7 @@ def _scripted(script: Script, *, wait: bool) -> Answer:
 
 
 def _rate_limited(seconds: float, *, header: bool) -> Answer:
-    """Seconds with a fraction in the body, rounded up in the header."""
+    """Return a 429 with fractional seconds in the body and whole seconds in the header."""
     status, _, sentence = ERRORS["rate_limited"]
     document = {"message": sentence, "retry_after": round(seconds, 3), "global": False}
     headers = ((b"retry-after", b"%d" % math.ceil(seconds)), (b"x-ratelimit-scope", b"user"))

@@ -1,8 +1,6 @@
-"""Fakes of two chat services: what both share, and the requests by which a test or a person has them misbehave.
+"""State shared by the fake chat services: messages, rate limits and scripted errors.
 
-Owns what the chats remember: their messages, how many requests each may take in a while, and what it is told to answer
-next. How a service reads a request and words an answer is in `telegram` and `discord`. Invariant: no token is
-remembered, and what is remembered is bounded.
+The state is limited in size and never includes tokens. `telegram` and `discord` implement the wire formats.
 """
 
 from __future__ import annotations
@@ -30,7 +28,7 @@ _OPTIONS = ("error", "times", "retry_after", "header", "migrate_to", "limit", "s
 
 @dataclass(frozen=True, slots=True)
 class Limit:
-    """So many requests in so many seconds; a `number` of 0 is no limit."""
+    """A limit of `requests` per `seconds`. Zero requests means no limit."""
 
     number: int
     seconds: float
@@ -38,7 +36,7 @@ class Limit:
 
 @dataclass(frozen=True, slots=True)
 class Script:
-    """What to answer instead: an error by its name, with what it says of a wait or of a new place."""
+    """A named error to return, with its retry delay or migration target."""
 
     error: str
     retry_after: float = 1.0
@@ -48,7 +46,7 @@ class Script:
 
 @dataclass(frozen=True, slots=True)
 class Message:
-    """A message that stands in a chat; `pings` are the mentions in it that would have rung somebody."""
+    """A message posted to a chat. `pings` lists the mentions that would have notified someone."""
 
     to: str
     text: str
@@ -58,7 +56,7 @@ class Message:
 
 @dataclass(slots=True)
 class _Place:
-    """A chat or a webhook: when it took requests, and what it is to answer. `left` None is for good."""
+    """The state of a chat or webhook. The scripted error repeats forever if `remaining` is None."""
 
     limit: Limit
     taken: deque[float] = field(default_factory=deque)
@@ -67,7 +65,7 @@ class _Place:
 
 
 class Service:
-    """The chats of one service. `default_limit` says what a chat takes that nobody set a limit for."""
+    """The chats of one service. `default_limit` returns the rate limit of a chat that has none configured."""
 
     def __init__(self, errors: tuple[str, ...], default_limit: Callable[[str], Limit]) -> None:
         self.errors = errors
@@ -75,7 +73,7 @@ class Service:
         self.forget(None)
 
     def forget(self, place: str | None) -> None:
-        """Start over, or do so for one chat."""
+        """Reset one chat, or all of them."""
         if place is None:
             self._places: dict[str, _Place] = {}
             self._messages: deque[Message] = deque(maxlen=KEEP_MESSAGES)
@@ -84,16 +82,16 @@ class Service:
             self._messages = deque((each for each in self._messages if each.to != place), maxlen=KEEP_MESSAGES)
 
     def messages(self, place: str | None) -> list[Message]:
-        """What stands in the chats, or in one, oldest first."""
+        """Return the messages of one chat, or of all, oldest first."""
         return [each for each in self._messages if place is None or each.to == place]
 
     def take(self, message: Message) -> int:
-        """A message stands in its chat from now on; answers its number."""
+        """Store a message and return its number."""
         self._messages.append(message)
         return len(self._messages)
 
     def script_of(self, place: str) -> Script | None:
-        """What the chat is to answer to this request, which counts."""
+        """Return the chat's scripted error, if any, and use up one repetition."""
         chat = self._place(place)
         if chat.script is None or chat.left is None:
             return chat.script
@@ -103,7 +101,7 @@ class Service:
         return script
 
     def wait_of(self, place: str, now: float) -> float:
-        """For how many seconds the chat takes no request; 0 if it takes this one, which counts."""
+        """Return the seconds until the chat accepts a request. If that is 0, count this request."""
         chat = self._place(place)
         while chat.taken and chat.taken[0] <= now - chat.limit.seconds:
             chat.taken.popleft()
@@ -115,22 +113,22 @@ class Service:
         return 0.0
 
     def tell(self, place: str, options: Mapping[str, str]) -> None:
-        """Set a limit or what is answered next. Raises `BadOption`."""
+        """Set a chat's rate limit or scripted error. May raise `BadOption`."""
         for name in options:
             if name not in _OPTIONS:
-                raise BadOption(f"there is no option {name[:40]!r}; there are {', '.join(_OPTIONS)}")
+                raise BadOption(f"Unknown option {name[:40]!r}. Allowed: {', '.join(_OPTIONS)}.")
         if not {"error", "limit"} & set(options):
-            raise BadOption("give an error to answer with, or a limit")
+            raise BadOption("Specify `error` or `limit`.")
         error = options.get("error")
         if error is not None and error not in self.errors:
-            raise BadOption(f"there is no error {error[:40]!r}; there are {', '.join(self.errors)}")
+            raise BadOption(f"Unknown error {error[:40]!r}. Allowed: {', '.join(self.errors)}.")
         chat = self._place(place)
         if "limit" in options:
             chat.limit = Limit(int(_number(options, "limit", 0, MOST_TIMES)), _number(options, "seconds", 2.0))
         if error is not None:
             migrate_to = options.get("migrate_to", "-1001")
             if not _CHAT.fullmatch(migrate_to):
-                raise BadOption("migrate_to is the number of a chat")
+                raise BadOption("`migrate_to` must be a numeric chat id.")
             chat.script = Script(
                 error, _number(options, "retry_after", 1.0), options.get("header", "1") != "0", int(migrate_to)
             )
@@ -146,12 +144,12 @@ class Service:
 
 
 def control(service: Service, method: str, place: str | None, options: Mapping[str, str]) -> Answer | None:
-    """Answer a request to a service's control route; None for a method that it does not know. Raises `BadOption`."""
+    """Handle a control request, or return None for an unsupported method. May raise `BadOption`."""
     if method == "GET":
         return json_answer(200, {"data": [asdict(each) for each in service.messages(place)]})
     if method == "POST":
         if place is None:
-            raise BadOption("name the chat: /telegram/{chat} or /discord/{webhook}")
+            raise BadOption("Specify the chat: /telegram/{chat} or /discord/{webhook}.")
         service.tell(place, options)
         return Answer(204, ())
     if method == "DELETE":
@@ -161,7 +159,6 @@ def control(service: Service, method: str, place: str | None, options: Mapping[s
 
 
 def json_answer(status: int, value: object, *headers: tuple[bytes, bytes]) -> Answer:
-    """An answer whose body is JSON."""
     return Answer(status, (*JSON, *headers), msgspec.json.encode(value))
 
 
@@ -170,5 +167,5 @@ def _number(options: Mapping[str, str], name: str, default: float, most: float =
     if text is None:
         return default
     if not _NUMBER.fullmatch(text) or float(text) > most:
-        raise BadOption(f"{name} has to be a number from 0 to {most:g}")
+        raise BadOption(f"`{name}` must be a number from 0 to {most:g}.")
     return float(text)

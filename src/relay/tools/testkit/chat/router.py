@@ -1,8 +1,4 @@
-"""The chat services of one receiver, and which requests are theirs.
-
-Owns the paths: those of the services themselves, whose answers `telegram` and `discord` know, and the routes by which
-they are told to misbehave. Invariant: a path that holds a token is shown with stars in its place.
-"""
+"""Route requests to the fake chat services and to their control routes. Tokens in recorded paths are masked."""
 
 from __future__ import annotations
 
@@ -14,34 +10,34 @@ from relay.tools.testkit.chat.fake import control
 from relay.tools.testkit.modes import Answer, problem
 
 USAGE = f"""\
-  POST /bot<token>/sendMessage     a fake of Telegram's Bot API (RELAY_TELEGRAM_URL is this server's address)
-  POST /api/webhooks/<id>/<token>  a fake of Discord's webhooks (RELAY_DISCORD_URL is this server's address and /api)
+  POST /bot<token>/sendMessage     fake Telegram Bot API (set RELAY_TELEGRAM_URL to this server's URL)
+  POST /api/webhooks/<id>/<token>  fake Discord webhooks (set RELAY_DISCORD_URL to this server's URL plus /api)
   GET /telegram[/CHAT], GET /discord[/WEBHOOK]
-                                   the messages that stand there
+                                   list the posted messages
   POST /telegram/CHAT?error=NAME&times=1&retry_after=1&header=0&migrate_to=NUMBER
-                                   answer that error, for good or so often; NAME is one of
+                                   return that error, always or the given number of times; NAME is one of
                                    {", ".join(list(telegram.ERRORS)[:6])},
                                    {", ".join(list(telegram.ERRORS)[6:])}
   POST /discord/WEBHOOK?error=NAME&times=1&retry_after=0.5&header=0
-                                   the same; NAME is one of
+                                   likewise; NAME is one of
                                    {", ".join(list(discord.ERRORS)[:5])},
                                    {", ".join(list(discord.ERRORS)[5:])}
   POST /discord/WEBHOOK?limit=5&seconds=2
-                                   429 past so many requests in so many seconds, 0 for none; as well for a chat
+                                   return 429 above this rate (0 for no limit); also works for /telegram/CHAT
   DELETE /telegram[/CHAT], DELETE /discord[/WEBHOOK]
-                                   start over
+                                   reset messages, errors and limits
 """
 
 _TOKEN = re.compile(r"(?<=^/bot)[^/]+|(?<=/webhooks/)([^/]+)/[^/]+")
 
 
 def shown_path(path: str) -> str:
-    """The path with stars for a token in it."""
+    """Replace any token in the path with asterisks."""
     return _TOKEN.sub(lambda found: "***" if found[1] is None else f"{found[1]}/***", path)
 
 
 class Chats:
-    """Telegram's and Discord's chats, as far as this receiver plays them. `clock` gives Unix seconds."""
+    """The fake Telegram and Discord services of one receiver. `clock` returns Unix seconds."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
@@ -49,26 +45,25 @@ class Chats:
         self._discord = discord.make_service()
 
     def clear(self) -> None:
-        """Start over."""
         self._telegram.forget(None)
         self._discord.forget(None)
 
     def told(self, method: str, segments: tuple[str, ...], options: Mapping[str, str]) -> Answer | None:
-        """Answer a request to a control route; None if it is none. Raises `BadOption`."""
+        """Handle a control request, or return None for any other path. May raise `BadOption`."""
         if not 1 <= len(segments) <= 2 or segments[0] not in ("telegram", "discord"):
             return None
         service = self._telegram if segments[0] == "telegram" else self._discord
         place = segments[1] if len(segments) == 2 else None
         answer = control(service, method, place, options)
-        return answer or problem(405, "method_not_allowed", "this path takes GET, POST, DELETE")
+        return answer or problem(405, "method_not_allowed", "Allowed methods: GET, POST, DELETE.")
 
     def sent(self, method: str, segments: tuple[str, ...], options: Mapping[str, str], body: bytes) -> Answer | None:
-        """Answer a request to one of the services; None if it is for neither."""
+        """Handle a request to a chat API, or return None for any other path."""
         webhook = discord.webhook_of(segments)
         if webhook is None and not segments[0].startswith("bot"):
             return None
         if method != "POST":
-            return problem(405, "method_not_allowed", "this path takes POST")
+            return problem(405, "method_not_allowed", "Allowed methods: POST.")
         if webhook is None:
             return telegram.respond(self._telegram, segments, body, self._clock())
         wait = options.get("wait", "").lower() in ("true", "1")

@@ -1,8 +1,7 @@
-"""A fake of Telegram's Bot API: `POST /bot<token>/sendMessage` with its documented errors and limits.
+"""A fake of Telegram's `POST /bot<token>/sendMessage`, with its documented errors and limits.
 
-Owns the reading of a request and the words of the answers, as the Bot API has them. Any token of the right form is
-taken. Where its documentation and its servers count differently, the stricter counts: 4,096 UTF-16 units. Invariant:
-every answer is the Bot API's JSON, with the status that its `error_code` says, but for `not_ok`, which lies.
+Any well-formed token is accepted. Text is limited to 4,096 UTF-16 units, the stricter of the documented and observed
+limits. The HTTP status equals `error_code`, except for the `not_ok` error, which returns 200.
 """
 
 from __future__ import annotations
@@ -34,7 +33,7 @@ ERRORS: Mapping[str, tuple[int, str]] = {
 }
 
 GROUP_LIMIT = Limit(20, 60.0)
-"""Messages that the bot may send to one group or channel (https://core.telegram.org/bots/faq)."""
+"""The rate limit per group or channel (https://core.telegram.org/bots/faq)."""
 
 _BOT = re.compile(r"bot[0-9]+:[A-Za-z0-9_-]+")
 _PRIVATE = re.compile(r"[0-9]+")
@@ -45,12 +44,11 @@ def _limit_of(chat: str) -> Limit:
 
 
 def make_service() -> Service:
-    """Chats in which nothing was said yet."""
     return Service(tuple(ERRORS), _limit_of)
 
 
 def respond(service: Service, segments: tuple[str, ...], body: bytes, now: float) -> Answer:
-    """Answer a request to `/bot<token>/<method>`."""
+    """Handle a request to `/bot<token>/<method>`."""
     if len(segments) != 2 or segments[1].lower() not in ("sendmessage", "getme"):
         return _error(404, "Not Found")
     if not _BOT.fullmatch(segments[0]):
