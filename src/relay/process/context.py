@@ -1,7 +1,4 @@
-"""What a worker is given to work with.
-
-Owns one record. Invariant: the listening socket is bound and listens; `ready` is called once, when the worker does its
-work."""
+"""The resources that a worker process receives."""
 
 from __future__ import annotations
 
@@ -17,10 +14,11 @@ from relay.settings import Settings
 
 @dataclass(frozen=True, slots=True)
 class Work:
-    """One worker's work. When `stop` is set it takes nothing new, has `drain_seconds` for what is under way, and
-    returns. `leaving` is set with it or before it: who routes to this worker is to be told, and nothing else changes.
+    """A worker's settings, listening socket and shutdown events.
 
-    `slot` is where its numbers are kept; None keeps them in the process. `lines` is where its log goes.
+    When `stop` is set, the worker accepts no new work, finishes within `drain_seconds` and returns. `leaving` is set at
+    the same time or earlier, and only makes readiness checks fail. `slot` is where metrics are stored, or None to keep
+    them in the process. The worker calls `ready` once, when it has started.
     """
 
     settings: Settings
@@ -34,4 +32,4 @@ class Work:
 
 
 Body = Callable[[Work], Awaitable[None]]
-"""What a role does. Raises `CannotRun`, before it calls `ready`, if something outside has to change first."""
+"""A role's entry point. It may raise `CannotRun` before it calls `ready`."""

@@ -1,8 +1,8 @@
-"""The thread between a parent and one of its workers: a pair of connected sockets.
+"""The socket pair that connects a parent to one worker.
 
-Owns what is said over it. The worker reports once, `Ready` or `Refused`; after that the silence is the message: each
-side learns of the other's end, however that came, because the system closes the socket. Invariant: no worker outlives
-its parent by more than the time that it may drain."""
+The worker sends one report, `Ready` or `StartupFailure`. After that, each side detects the other's exit because the
+kernel closes the socket. A worker therefore outlives its parent by no more than its stop timeout.
+"""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from typing import assert_never
 
 @dataclass(frozen=True, slots=True)
 class Ready:
-    """The worker does its work from now on."""
+    """The worker has started."""
 
 
 @dataclass(frozen=True, slots=True)
 class Refused:
-    """The worker cannot start; `reason` is a line for the person."""
+    """The worker cannot start. `reason` is a message for the operator."""
 
     reason: str
 
@@ -31,7 +31,7 @@ Report = Ready | Refused
 
 
 def encode(report: Report) -> bytes:
-    """The report as one line."""
+    """Encode a report as one line of JSON."""
     match report:
         case Ready():
             fields: dict[str, object] = {"ready": True}
@@ -43,7 +43,7 @@ def encode(report: Report) -> bytes:
 
 
 def decode(line: bytes) -> Report | None:
-    """Read a report; None for a line that was cut off by the worker's death."""
+    """Decode a report. Return None if the worker died before finishing the line."""
     try:
         fields = json.loads(line)
         return Ready() if fields["ready"] else Refused(str(fields["reason"]))
@@ -52,7 +52,7 @@ def decode(line: bytes) -> Report | None:
 
 
 class WorkerEnd:
-    """The worker's end, made from the descriptor that it inherited."""
+    """The worker's end of the socket pair, created from an inherited descriptor."""
 
     def __init__(self, descriptor: int) -> None:
         self._socket = socket.socket(fileno=descriptor)
@@ -60,16 +60,16 @@ class WorkerEnd:
         self._socket.set_inheritable(False)
 
     def report(self, report: Report) -> None:
-        """Tell the parent. If it is gone there is nobody to tell, and `watch` says so."""
+        """Send a report. If the parent has exited, the report is dropped and `watch` detects the exit."""
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
             self._socket.sendall(encode(report))
 
     def close(self) -> None:
-        """Let go of it: to the parent, the worker has ended."""
+        """Close the socket, which the parent treats as the worker's exit."""
         self._socket.close()
 
     def watch(self, on_parted: Callable[[], None]) -> None:
-        """Call `on_parted`, in a thread of its own, when the parent has ended."""
+        """Call `on_parent_exit` in a separate thread when the parent exits."""
 
         def wait() -> None:
             with contextlib.suppress(OSError):

@@ -1,7 +1,4 @@
-"""Why a process cannot start or go on, in a sentence for the person who started it.
-
-Owns the exception and the translation of the rooms' faults. Invariant: the text is one line and says what to do.
-"""
+"""Errors that stop a process from starting or continuing. Each message is one line and says what to do."""
 
 from __future__ import annotations
 
@@ -9,10 +6,10 @@ import sys
 
 
 class CannotRun(Exception):
-    """Something outside of the program has to change first: a port is taken, the database is away, a key is missing."""
+    """A problem that the operator must fix, such as a port in use, an unreachable database or a missing key."""
 
 
 def cannot_import(missing: ImportError) -> str:
-    """What to do where a library cannot be imported: the environment is not what was locked."""
+    """Return the message for a failed import, which means that the environment does not match the lock file."""
     told = " ".join(str(missing).split())
-    return f"a library cannot be imported ({told}): install requirements.lock into the environment of {sys.executable}"
+    return f"Cannot import a library ({told}). Install requirements.lock into the environment of {sys.executable}"

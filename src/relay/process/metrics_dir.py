@@ -1,7 +1,7 @@
-"""The folders in which the workers of a crew keep their numbers, and what is left of them.
+"""Temporary directories in which the workers of a pool share their metrics.
 
-Owns their making and their end. A parent that is killed removes nothing, so the next one does. Invariant: a folder is
-removed by its parent, or once nobody who used it lives: each of them holds a shared lock on it.
+The parent removes its directory on exit. If it is killed, the next parent does so. Every process that uses a directory
+holds a shared lock on it, so a directory in use is never removed as stale.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ from tempfile import TemporaryDirectory, gettempdir
 _LOCK = "in-use"
 
 _GRACE_SECONDS = 60.0
-"""A folder so young may be one that is being made."""
+"""A directory younger than this may still be being set up."""
 
 
 @contextmanager
 def number_folder(prefix: str) -> Iterator[Path]:
-    """A new folder until the end of the block; dead ones of that prefix go first. Raises `OSError`."""
+    """Remove stale directories with this prefix, then yield a new temporary directory. May raise `OSError`."""
     _remove_dead(prefix)
     with TemporaryDirectory(prefix=prefix) as name:
         folder = Path(name)
@@ -35,7 +35,7 @@ def number_folder(prefix: str) -> Iterator[Path]:
 
 
 def hold(folder: Path) -> int:
-    """Say that this process uses the folder for as long as it keeps the descriptor. Raises `OSError`."""
+    """Mark the directory as in use until the returned descriptor is closed. May raise `OSError`."""
     descriptor = os.open(folder / _LOCK, os.O_RDONLY | os.O_CREAT | os.O_CLOEXEC, 0o600)
     fcntl.flock(descriptor, fcntl.LOCK_SH)
     return descriptor
@@ -43,7 +43,7 @@ def hold(folder: Path) -> int:
 
 def _remove_dead(prefix: str) -> None:
     for folder in Path(gettempdir()).glob(f"{prefix}*"):
-        with suppress(OSError):  # it is in use, somebody else's, or gone: nothing that a start could fail by
+        with suppress(OSError):  # A directory that is in use, inaccessible or gone must not fail startup.
             if _is_ours(folder) and _is_dead(folder / _LOCK):
                 shutil.rmtree(folder)
 

@@ -1,8 +1,7 @@
-"""What a service does where it is the first process, as in a container.
+"""A minimal init for running as PID 1, as in a container.
 
-Owns the division of such a process in two: the first one passes signals on and collects whoever ends, its child is the
-service. To the first one the system gives every process whose parent is gone, to be collected, and it keeps from it the
-signals for which it has no handler. Invariant: anywhere else nothing happens.
+PID 1 must reap orphaned processes and only receives signals for which it has a handler. The process therefore forks:
+the parent forwards signals and reaps, and the child runs the service.
 """
 
 from __future__ import annotations
@@ -17,13 +16,13 @@ FIRST = 1
 
 
 def leave_first_place() -> None:
-    """Return in a child where this is the first process, which stays behind and ends as the child does.
+    """If this is PID 1, fork and return in the child. The parent exits with the child's status.
 
-    Call it before there is a thread or an event loop.
+    Call this before starting any thread or event loop.
     """
     if os.getpid() != FIRST:
         return
-    signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)  # what comes meanwhile is for the child
+    signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)  # Hold signals until they can be forwarded.
     child = os.fork()
     if child:
         _look_after(child)
@@ -31,10 +30,10 @@ def leave_first_place() -> None:
 
 
 def _look_after(child: int) -> None:
-    """Pass signals on to the child and collect everybody; end as it ends."""
+    """Forward signals to the child, reap all processes, and exit with the child's status."""
 
     def pass_on(number: int, _: FrameType | None) -> None:
-        os.kill(child, number)  # it is there, or at least not collected, as long as this runs
+        os.kill(child, number)  # The pid is valid until the child is reaped.
 
     for number in SIGNALS:
         signal.signal(number, pass_on)

@@ -1,7 +1,4 @@
-"""What a worker process can be.
-
-Owns the names of the roles as they stand on a worker's command line, and how long each may take to start and to stop.
-"""
+"""Worker roles, and how long each may take to start and stop."""
 
 from __future__ import annotations
 
@@ -12,7 +9,7 @@ from relay.settings import Settings
 
 
 class Role(StrEnum):
-    """A kind of worker. The receiver is the testkit's."""
+    """A kind of worker. The receiver runs the testkit."""
 
     GATEWAY = "gateway"
     DISPATCHER = "dispatcher"
@@ -20,25 +17,30 @@ class Role(StrEnum):
 
 
 START_SECONDS = 60.0
-"""How long a worker may take until it is ready. It is far more than it needs; past it, something is stuck."""
+"""How long a worker may take to become ready. A worker that takes longer is stuck."""
 
 GATEWAY_DRAIN_SECONDS = 10.0
-"""How long the gateway finishes requests that are under way when it is told to stop."""
+"""How long a stopping gateway waits for requests in progress."""
 
 LAST_APPENDS_SECONDS = 5.0
-"""How long the gateway then takes for what was taken in and is not answered yet: more than one append may take."""
+"""How long the gateway then waits for accepted events to be appended. This exceeds the timeout of one append."""
 
 MARGIN_SECONDS = 13.0
-"""What a worker may take beyond its drain: a gateway `LAST_APPENDS_SECONDS`, a dispatcher one second for its sender,
-`RECORD_GRACE_SECONDS` and one for who reads its metrics, and both `CLOSE_SECONDS` for each of their pools,
-`FLUSH_SECONDS` for their last spans and one for their last lines. A broker is taken leave of beside the drain, in less
-time than the sender and the last outcomes have after it."""
+"""Time allowed for cleanup after the drain.
+
+A gateway needs `LAST_APPENDS_SECONDS`. A dispatcher needs one second for its sender, `RECORD_GRACE_SECONDS`, and one
+second for metrics scrapes. Both need `CLOSE_SECONDS` per pool, `FLUSH_SECONDS` for spans and one second for logs.
+Closing the broker runs concurrently with the drain and adds no time.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Bounds:
-    """`delay` seconds in which a worker that was told to stop goes on as before, then `drain` seconds for work under
-    way, and `stop` seconds, all of this and a margin, after which it is killed."""
+    """The phases of a worker's shutdown, in seconds.
+
+    The worker runs normally for `delay`, then has `drain` to finish its work. It is killed after `stop`, which is their
+    sum plus a margin.
+    """
 
     drain: float
     stop: float
@@ -46,10 +48,10 @@ class Bounds:
 
 
 def bounds(role: Role, settings: Settings) -> Bounds:
-    """How long a worker of this role may take to stop.
+    """Return the shutdown timeouts for a role.
 
-    A request that a dispatcher has just sent may take its whole time; an endpoint that may take longer than the
-    installation's timeout has its delivery handed back.
+    A dispatcher waits for the global request timeout. Deliveries to endpoints with a longer timeout are released back
+    to the queue if they have not finished.
     """
     drain = settings.total_timeout_secs if role is Role.DISPATCHER else GATEWAY_DRAIN_SECONDS
     delay = settings.shutdown_delay_secs if role is Role.GATEWAY else 0.0

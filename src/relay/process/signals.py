@@ -1,8 +1,7 @@
-"""How a person stops what runs in the foreground.
+"""Signal handling for a parent process that runs in the foreground.
 
-Owns the signals of a parent process, from the start of a body to the end of the process. The first SIGINT, SIGTERM or
-SIGHUP asks for an orderly end, a later one for a quick end. Invariant: a body that is interrupted has run its clean-up
-to the end when `until_interrupted` returns, and nothing that is sent afterwards turns that into a failure.
+The first SIGINT, SIGTERM or SIGHUP starts a graceful shutdown, and a later one forces a quick one. Cleanup has finished
+when `until_interrupted` returns, and signals after that are ignored.
 """
 
 from __future__ import annotations
@@ -18,11 +17,11 @@ SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 async def until_interrupted(body: Callable[[asyncio.Event], Coroutine[None, None, None]]) -> bool:
-    """Run a body to its end, or cancel it at the first signal; answers whether it was interrupted.
+    """Run `body` until it finishes or the first signal cancels it. Return whether it was interrupted.
 
-    The body gets an event that a later signal sets: then its clean-up should not wait for anybody. A signal that comes
-    within `SAME_SECONDS` is the one before it again: some programs send theirs to a process and to its whole group.
-    Call it once, as the last thing that a process does: the signals stay ignored behind it.
+    A later signal sets the event passed to `body`, whose cleanup should then stop waiting. A signal within
+    `DUPLICATE_SIGNAL_SECONDS` of the previous one is ignored, because some programs signal both a process and its
+    group. Call this once, at the end of the process: the signals stay ignored afterward.
     """
     hurry = asyncio.Event()
     task = asyncio.create_task(body(hurry))
@@ -41,7 +40,7 @@ async def until_interrupted(body: Callable[[asyncio.Event], Coroutine[None, None
     def handle(_: int, __: FrameType | None) -> None:
         loop.call_soon_threadsafe(interrupt)
 
-    # Not the loop's own handlers: it takes them off when it closes, and a signal at that moment would kill.
+    # Avoid `loop.add_signal_handler`. The loop removes its handlers on close, and a signal would then be fatal.
     heeded = _heeded()
     for number in heeded:
         signal.signal(number, handle)
@@ -57,6 +56,9 @@ async def until_interrupted(body: Callable[[asyncio.Event], Coroutine[None, None
 
 
 def _heeded() -> list[signal.Signals]:
-    """SIGHUP stays ignored where whoever started this process had it so (`nohup`). SIGINT is heeded even then: a shell
-    without job control lets every background process ignore it, and a person who sends it by hand means it."""
+    """Return the signals to handle. SIGHUP stays ignored if the process was started that way (`nohup`).
+
+    SIGINT is always handled. A shell without job control makes background processes ignore it, but a user who sends it
+    explicitly expects the process to stop.
+    """
     return [each for each in SIGNALS if each is not signal.SIGHUP or signal.getsignal(each) is not signal.SIG_IGN]

@@ -1,7 +1,6 @@
-"""Sockets to listen on, bound once by the process that a person started and inherited by its workers.
+"""Listening sockets, which the parent process binds and its workers inherit.
 
-Owns binding. Invariant: a port is bound, or the start is refused, before anything
-else of the process starts.
+Ports are bound first, so a port conflict fails before anything else has started.
 """
 
 from __future__ import annotations
@@ -13,16 +12,16 @@ from relay.process.errors import CannotRun
 from relay.settings import Bind
 
 BACKLOG = 2048
-"""Connections that may wait to be accepted; the system may cap it (`net.core.somaxconn`)."""
+"""The length of the accept queue. The kernel caps it at `net.core.somaxconn`."""
 
 UNREAD_SECONDS = 30.0
-"""How long a client may leave an answer unread before the system ends its connection, whoever waits for that."""
+"""How long a client may leave a response unread before the kernel closes the connection."""
 
 
 def listen(bind: Bind, setting: str) -> socket.socket:
-    """Bind and listen; port 0 takes a free port. `setting` is the variable to change if it fails.
+    """Bind and listen. Port 0 selects a free port. Error messages tell the user to change `setting`.
 
-    Raises `CannotRun` for a port that is taken and an address that this machine does not have.
+    Raise `CannotRun` if the port is in use or the address does not belong to this machine.
     """
     try:
         family, kind, protocol, _, address = socket.getaddrinfo(
@@ -32,12 +31,12 @@ def listen(bind: Bind, setting: str) -> socket.socket:
     except OSError as fault:
         raise CannotRun(_not_ours(bind, setting, fault)) from fault
     try:
-        # a port whose last connections are still winding down is free
+        # Allow binding while earlier connections are in TIME_WAIT.
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        # inherited by each connection
+        # Accepted connections inherit this option.
         listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, int(UNREAD_SECONDS * 1000))
         if family == socket.AF_INET6:
-            # [::] means IPv6 alone, so that it does not depend on the machine's setting what is open
+            # Make [::] mean IPv6 only, regardless of the system's default.
             listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)
         listener.bind(address)
         listener.listen(BACKLOG)
@@ -51,27 +50,27 @@ def listen(bind: Bind, setting: str) -> socket.socket:
 def _refusal(bind: Bind, setting: str, fault: OSError) -> str:
     match fault.errno:
         case errno.EADDRINUSE:
-            return f"{bind} is in use by another process: stop that one, or set {setting} to another address"
+            return f"{bind} is in use by another process. Stop that process, or set {setting} to another address."
         case errno.EACCES:
-            return f"{bind} is not open to this user: set {setting} to a port above 1023"
+            return f"Permission to listen on {bind} was denied. Set {setting} to a port above 1023."
         case _:
             return _not_ours(bind, setting, fault)
 
 
 def _not_ours(bind: Bind, setting: str, fault: OSError) -> str:
-    return f"cannot listen on {bind}: {fault.strerror}; set {setting} to an address of this machine"
+    return f"Cannot listen on {bind}: {fault.strerror}. Set {setting} to an address of this machine."
 
 
 def address_of(listener: socket.socket) -> Bind:
-    """Where a socket listens, with the port that it really got."""
+    """Return the socket's address, with the port that was actually assigned."""
     host, port = listener.getsockname()[:2]
     return Bind(host, port)
 
 
 def url_of(address: Bind, scheme: str = "http") -> str:
-    """The address as this machine's own programs reach it: an open one is reached over loopback."""
+    """Return the URL that local programs use to reach the address. A wildcard address becomes loopback."""
     match address.host:
-        case "0.0.0.0":  # noqa: S104 - compared, not bound
+        case "0.0.0.0":  # noqa: S104 - The address is compared, not bound.
             reached = Bind("127.0.0.1", address.port)
         case "::":
             reached = Bind("::1", address.port)

@@ -1,8 +1,9 @@
-"""The frame of a worker process: its event loop, its signals, its end.
+"""The event loop, signal handling and shutdown that all worker processes share.
 
-Each role's module is a program that puts its body into this frame: `python -m relay.app.gateway --slot=… --listen=…
---tether=…`, started by a crew only. SIGTERM, or the end of the parent, lets it finish what is under way; past the bound
-it ends anyway. Invariant: a worker that cannot start tells its parent why, in a line."""
+Each role's module, such as `relay.app.gateway`, is a program that calls `main`. Only a worker pool starts it. On
+SIGTERM, or when the parent exits, the worker finishes its work in progress within a timeout. A worker that cannot start
+reports the reason to its parent.
+"""
 
 from __future__ import annotations
 
@@ -31,22 +32,22 @@ from relay.process.roles import Bounds, Role, bounds
 from relay.settings import Settings, SettingsError, read
 
 OPEN_FILES = 65_536
-"""How many connections and files a worker may have open, where the system lets it: the usual limit of 1,024 is less
-than what one dispatcher may have in flight."""
+"""The open file limit to request. The usual limit of 1,024 is less than one dispatcher may have in flight."""
 
 CRASHED = 70
-"""The exit status of a worker that ended by a bug (EX_SOFTWARE)."""
+"""The exit status after an unexpected exception (EX_SOFTWARE)."""
 
 YOUNG_OBJECTS = 20_000
-"""How many objects that could be in a cycle are made before the collector looks among them. Python's own 700 are those
-of a few dozen requests, nearly all of them still in use: looking at them each time took a tenth of a gateway's time."""
+"""Allocations between garbage collections of the youngest generation. Python's default of 700 covers a few dozen
+requests whose objects are still in use, and cost the gateway a tenth of its CPU time.
+"""
 
 
 def main(role: Role, body: Body, arguments: Sequence[str] | None = None) -> int:
-    """Live one worker's life; answers its exit status."""
+    """Run a worker and return its exit status."""
     options = _options(role, arguments)
     tether = WorkerEnd(options.tether)
-    # Ctrl-C is the parent's, even if somebody sends it to the whole group
+    # The parent handles Ctrl-C, even if the signal is sent to the whole process group.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     _raise_file_limit()
     try:
@@ -54,8 +55,8 @@ def main(role: Role, body: Body, arguments: Sequence[str] | None = None) -> int:
         lines = configure(settings.log_format, settings.log_level, process=role.value)
         catch_uncaught()
         if options.numbers is not None:
-            hold(options.numbers)  # until this process ends
-        # what it warns of, a database that is away, whoever needs the database tells, once and without a traceback
+            hold(options.numbers)  # The lock is held until the process exits.
+        # The pool warns when the database is unavailable. Its callers already log that, once and without a traceback.
         logging.getLogger("asyncpg.pool").setLevel(logging.ERROR)
         with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
             runner.run(_live(body, bounds(role, settings), settings, options, tether, lines))
@@ -81,7 +82,9 @@ def _raise_file_limit() -> None:
 
 
 def _options(role: Role, arguments: Sequence[str] | None) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog=f"python -m relay.app.{role}", description="Started by relay itself.")
+    parser = argparse.ArgumentParser(
+        prog=f"python -m relay.app.{role}", description="Internal command that Relay starts."
+    )
     parser.add_argument("--slot", type=int, required=True)
     parser.add_argument("--listen", type=int, required=True)
     parser.add_argument("--tether", type=int, required=True)
@@ -111,7 +114,7 @@ async def _live(
 
 
 class Parting:
-    """How a worker comes to its stop: at once, or after the delay that its role has."""
+    """The shutdown state of a worker, which stops immediately or after its role's delay."""
 
     def __init__(self, delay_seconds: float) -> None:
         self._delay_seconds = delay_seconds
@@ -119,7 +122,7 @@ class Parting:
         self.stop = asyncio.Event()
 
     def begin(self) -> None:
-        """Leave; told so again, do not delay it any longer."""
+        """Start the shutdown. A second call skips the rest of the delay."""
         if self.leaving.is_set() or not self._delay_seconds:
             self.end()
             return
@@ -127,16 +130,15 @@ class Parting:
         asyncio.get_running_loop().call_later(self._delay_seconds, self.stop.set)
 
     def end(self) -> None:
-        """Stop now."""
         self.leaving.set()
         self.stop.set()
 
 
 def ready(tether: WorkerEnd) -> None:
-    """Tell the parent that the work has begun.
+    """Report to the parent that the worker is ready.
 
-    What a worker starts with lives as long as it: a full collection that walks all of it stops the loop for 50 to
-    100 ms, and finds nothing there.
+    Objects created at startup live as long as the worker, so they are frozen. Otherwise each full garbage collection
+    would block the event loop for 50 to 100 ms to scan them.
     """
     gc.collect()
     gc.freeze()
@@ -145,8 +147,8 @@ def ready(tether: WorkerEnd) -> None:
 
 
 def _part(loop: asyncio.AbstractEventLoop, parting: Parting, limits: Bounds, lines: Lines) -> None:
-    """The parent is gone, and with it whoever would kill a worker that does not stop: watch over that here."""
-    with contextlib.suppress(RuntimeError):  # the loop has ended already
+    """Stop the worker and enforce the stop timeout, because the parent is no longer there to kill it."""
+    with contextlib.suppress(RuntimeError):  # The loop is already closed.
         loop.call_soon_threadsafe(parting.end)
     time.sleep(limits.stop)
     lines.flush()

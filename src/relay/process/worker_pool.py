@@ -1,8 +1,9 @@
-"""A crew: the worker processes that are one gateway, or one dispatcher, and the parent's care for them.
+"""Start, restart and stop the worker processes of one gateway or dispatcher.
 
-Owns spawning, restarting and ending workers. A worker has a slot number that its successor inherits, and the listening
-socket, bound once by the parent. Invariant: while the crew runs, each slot has a live worker or a restart that is due
-within `LONGEST_PAUSE_SECONDS`; when `stop` returns, none of its workers is left."""
+Workers share a listening socket that the parent binds. Each has a slot number, which its replacement reuses. While the
+pool runs, every slot has a live worker or a restart due within `MAX_RESTART_SECONDS`. No worker is left when `stop`
+returns.
+"""
 
 from __future__ import annotations
 
@@ -26,32 +27,33 @@ from relay.process.roles import START_SECONDS, Bounds, Role
 FIRST_PAUSE_SECONDS = 0.2
 LONGEST_PAUSE_SECONDS = 10.0
 STEADY_SECONDS = 30.0
-"""A worker that lived so long has recovered: after its next end the pause is the first again."""
+"""The restart delay is reset after a worker has run this long."""
 
 STDERR = 2
 
 UNSTARTED_SECONDS = 1.0
-"""How long the workers of a crew that cannot start may delay their stop: nobody was sent to them."""
+"""The shutdown delay of a pool that failed to start. It is short because no traffic was routed to the pool."""
 
 KILLED_SECONDS = 10.0
-"""How long a killed worker may take to be gone."""
+"""How long to wait for a worker to exit after SIGKILL."""
 
 Notice = Callable[[str], None]
-"""Is told in a line what a person should know of."""
+"""Receives a one-line warning for the operator."""
 
 Burial = Callable[[int], None]
-"""Is told the slot of a worker that has ended by itself, before the next one starts in it. It must neither wait nor
-raise."""
+"""Receives the slot of a worker that exited unexpectedly, before its replacement starts. It must not block or raise."""
 
 
 def _nothing_left(_: int) -> None:
-    """The burial of workers that leave nothing behind."""
+    """Do nothing."""
 
 
 @dataclass(frozen=True, slots=True)
 class Duty:
-    """What a crew is for: `workers` processes of a role behind one socket. `environment` is theirs, whole; `numbers` is
-    the folder that their metrics share, None for a role without. `bury` is for what a worker has left there.
+    """The configuration of a pool of `workers` processes that share a role and a socket.
+
+    `environment` is the workers' complete environment. `metrics_dir` is None for a role without metrics. `on_exit`
+    cleans up after a worker that exited.
     """
 
     role: Role
@@ -63,7 +65,7 @@ class Duty:
     bury: Burial = _nothing_left
 
     def command(self, slot: int, tether: int) -> list[str]:
-        """The argument list of a worker. `-P` keeps modules of the working directory out of it."""
+        """Return a worker's command line. `-P` keeps the working directory off the module search path."""
         words = [sys.executable, "-P", "-m", f"relay.app.{self.role}"]
         words += [f"--slot={slot}", f"--listen={self.listener.fileno()}", f"--tether={tether}"]
         return words if self.numbers is None else [*words, f"--numbers={self.numbers}"]
@@ -71,23 +73,24 @@ class Duty:
 
 @dataclass(frozen=True, slots=True)
 class _End:
-    """How a worker ended: its exit status, negative for a signal, and what it said against starting."""
+    """A worker's exit status (negative for a signal) and the reason it could not start, if it reported one."""
 
     status: int
     refusal: str | None
 
     def __str__(self) -> str:
         if self.refusal is not None:
-            return f"cannot start: {self.refusal}"
+            return f"cannot start ({self.refusal.rstrip('.')})"
         if self.status < 0:
-            return f"was ended by signal {signal.Signals(-self.status).name}"
-        return f"ended with status {self.status}"
+            return f"was killed by signal {signal.Signals(-self.status).name}"
+        return f"exited with status {self.status}"
 
 
 class Crew:
-    """A crew; as an async context manager it is running inside the block.
+    """A pool of worker processes that runs as an async context manager.
 
-    Entering raises `CannotRun` if a worker cannot start, with none left behind. `hurry` cuts every stop short.
+    If a worker cannot start, entering stops all workers and raises `CannotRun`. Setting `force_stop` cuts a shutdown
+    short.
     """
 
     def __init__(self, duty: Duty, *, notice: Notice, hurry: asyncio.Event) -> None:
@@ -115,30 +118,30 @@ class Crew:
 
     @property
     def pids(self) -> Mapping[int, int]:
-        """The process number of each slot's worker, of those alive now."""
+        """The process id of each live worker, by slot."""
         return {slot: process.pid for slot, process in self._alive.items()}
 
     async def watch(self) -> None:
-        """Return when the crew has stopped; raises what its care for a slot died of, which is a bug.
+        """Wait until the pool has stopped, and re-raise any exception from a slot's supervisor.
 
-        Whoever is cancelled in here only stops watching.
+        Canceling this call does not affect the pool.
         """
         ended, _ = await asyncio.wait(self._keepers, return_when=asyncio.FIRST_EXCEPTION)
         for keeper in ended:
             keeper.result()
 
     async def stop(self) -> None:
-        """Let every worker finish within the bounds, then kill what is left. May be called again."""
+        """Let the workers finish within the timeouts, then kill any that remain. This is idempotent."""
         bounds = self._duty.bounds
         self._stopping.set()
-        # once the workers have closed theirs, who connects is refused, instead of waiting for one that will not come
+        # Close the parent's copy, so that new connections are refused once the workers have closed theirs.
         self._duty.listener.close()
         self._tell_to_stop()
         if bounds.delay:
             await self._delayed(bounds.delay if self._has_started else UNSTARTED_SECONDS)
         if not await self._all_ended(bounds.stop - bounds.delay):
             for slot, process in self._alive.items():
-                self._notice(f"{self._name(slot)} did not stop in time and is killed")
+                self._notice(f"The {self._name(slot)} did not stop in time. Killing it.")
                 _signal(process, signal.SIGKILL)
             await self._all_ended(KILLED_SECONDS, hurry=False)
 
@@ -147,16 +150,15 @@ class Crew:
             _signal(process, signal.SIGTERM)
 
     async def _delayed(self, seconds: float) -> None:
-        """Let workers that leave go on for so long. Somebody's hurry ends that, and no more than that: only the next
-        one cuts the stop short."""
+        """Wait out the shutdown delay. One forced stop ends the delay, and a second one skips the drain."""
         if self._alive:
-            self._notice(f"the {self._duty.role} goes on accepting for {seconds:g} s; another signal ends that")
+            self._notice(f"The {self._duty.role} keeps accepting requests for {seconds:g} s. Signal again to stop now.")
         if not await self._all_ended(seconds):
             self._hurry.clear()
             self._tell_to_stop()
 
     async def _all_ended(self, within: float, *, hurry: bool = True) -> bool:
-        """Wait for the keepers, or with `hurry` until somebody is in one; answers whether all have ended."""
+        """Return whether all workers exited in time. If `interruptible`, a forced stop ends the wait."""
         if not self._keepers:
             return True
         everyone: asyncio.Future[Any] = asyncio.gather(*self._keepers, return_exceptions=True)
@@ -183,10 +185,10 @@ class Crew:
         if faults:
             raise faults[0]
         if pending:
-            raise CannotRun(f"the {self._duty.role} was not ready within {START_SECONDS:.0f} s; see its log above")
+            raise CannotRun(f"The {self._duty.role} was not ready within {START_SECONDS:.0f} s. See its log above.")
 
     async def _guard(self, slot: int, ready: asyncio.Future[None]) -> None:
-        """Keep a slot, and do not let the start wait for a keeper that has crashed."""
+        """Supervise a slot. Pass any exception to `ready`, so that startup does not wait for a crashed supervisor."""
         try:
             await self._keep(slot, ready)
         except BaseException as fault:
@@ -195,7 +197,7 @@ class Crew:
             raise
 
     async def _keep(self, slot: int, ready: asyncio.Future[None]) -> None:
-        """Have a worker in this slot until the crew stops. `ready` learns how the first one started."""
+        """Keep a worker running in this slot until the pool stops. `ready` receives the result of the first start."""
         pause = FIRST_PAUSE_SECONDS
         while not self._stopping.is_set():
             began = time.monotonic()
@@ -204,11 +206,11 @@ class Crew:
                 return
             self._duty.bury(slot)
             if not ready.done():
-                ready.set_exception(CannotRun(end.refusal or f"{self._name(slot)} {end}; see its log above"))
+                ready.set_exception(CannotRun(end.refusal or f"The {self._name(slot)} {end}. See its log above."))
                 return
             if time.monotonic() - began >= STEADY_SECONDS:
                 pause = FIRST_PAUSE_SECONDS
-            self._notice(f"{self._name(slot)} {end}; the next one starts in {pause:g} s")
+            self._notice(f"The {self._name(slot)} {end}. Restarting in {pause:g} s.")
             await self._rest(pause)
             pause = min(2 * pause, LONGEST_PAUSE_SECONDS)
 
@@ -220,14 +222,14 @@ class Crew:
             return
 
     async def _live(self, slot: int, ready: asyncio.Future[None]) -> _End:
-        """One worker's life, from its start to its end."""
+        """Start one worker and wait for it to exit."""
         ours, its = socket.socketpair()
         try:
             with its:
                 process = await self._spawn(slot, its)
         except OSError as fault:
             ours.close()
-            return _End(1, f"the system starts no process for it: {fault.strerror}")
+            return _End(1, f"Cannot create a worker process: {fault.strerror}.")
         self._alive[slot] = process
         if self._stopping.is_set():
             _signal(process, signal.SIGTERM)
@@ -241,16 +243,16 @@ class Crew:
         return await asyncio.create_subprocess_exec(
             *self._duty.command(slot, its.fileno()),
             stdin=asyncio.subprocess.DEVNULL,
-            # what a worker says is said on stderr: stdout belongs to the command
+            # Workers write only to stderr. Stdout is reserved for the command's output.
             stdout=STDERR,
             env=self._duty.environment,
             pass_fds=(its.fileno(), self._duty.listener.fileno()),
-            # Ctrl-C on the terminal is for the parent, which stops its workers in order
+            # Only the parent receives Ctrl-C, so that it can stop the workers in order.
             start_new_session=True,
         )
 
     async def _listen(self, ours: socket.socket, ready: asyncio.Future[None]) -> str | None:
-        """Hear a worker out until it ends; answers why it refused, if it did."""
+        """Read the worker's reports until it exits. Return the reason it could not start, if any."""
         reader, writer = await asyncio.open_connection(sock=ours)
         refusal = None
         try:
@@ -263,7 +265,7 @@ class Crew:
                     case _:
                         pass
         except ConnectionResetError:
-            pass  # the worker is gone, with something of ours unread
+            pass  # The worker exited with unread data on its socket.
         finally:
             writer.close()
         return refusal
@@ -273,10 +275,9 @@ class Crew:
 
 
 def _signal(process: asyncio.subprocess.Process, number: signal.Signals) -> None:
-    """Signal a process that has not been collected.
+    """Signal a process that has not been reaped.
 
-    The methods of its object would look first whether it has ended, and take its exit status away from the loop that
-    waits for it.
+    `Process.send_signal` polls the process first, which can take its exit status away from the event loop.
     """
     if process.returncode is None:
         with contextlib.suppress(ProcessLookupError):
