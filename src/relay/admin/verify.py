@@ -35,7 +35,7 @@ Tell = Callable[[int, int], None]
 """Receives the number of completed steps and the total."""
 
 
-Answer = TypeVar("Answer", Strays, Positions, Records, Keys)
+ScanResult = TypeVar("ScanResult", Strays, Positions, Records, Keys)
 
 
 @dataclass(slots=True)
@@ -143,7 +143,7 @@ class Walk:
             after = seen.after
 
 
-async def _confirmed(ask: Callable[[], Awaitable[Answer]]) -> Answer:
+async def _confirmed(ask: Callable[[], Awaitable[ScanResult]]) -> ScanResult:
     """Run the query. If it finds violations, run it again and keep only those found both times."""
     seen = await ask()
     if not seen.faults:
